@@ -242,7 +242,8 @@ void Evaluation::on_release_failed() {
     const BoxedOptional<FailedRelease>& failed = record->failed_release;
     if (!failed) continue;
     add("OnReleaseFailed", failed->at,
-        "workload " + name + ": onRelease has failed on " + failed->node,
+        "workload " + name + ": " + release_hook_of(record->spec) + " has failed on " +
+            failed->node,
         failed->why + (failed->called_off ? "; the move is called off" : ""),
         "correct that, then run `muster acknowledge workload " + name + "`")
         .labels.set("workload", name);

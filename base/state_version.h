@@ -13,8 +13,9 @@ inline constexpr std::uint32_t kRelease0_9 = 10;
 inline constexpr std::uint32_t kRelease0_10 = 11;
 inline constexpr std::uint32_t kRelease0_11 = 12;
 inline constexpr std::uint32_t kRelease0_12 = 13;
+inline constexpr std::uint32_t kRelease0_13 = 14;
 
-inline constexpr std::uint32_t kStateVersion = kRelease0_12;  // of this program
+inline constexpr std::uint32_t kStateVersion = kRelease0_13;  // of this program
 
 // The Command::version of commands that use no newer feature, so that older masters can read them.
 inline constexpr std::uint32_t kCommandVersion = 2;

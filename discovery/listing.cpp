@@ -291,7 +291,7 @@ void Listing::update_terms(const std::string& service, const ClusterState& state
   for (const std::string& workload : workloads_[service]) {
     const WorkloadRecord& record = state.workloads.at(workload);
     terms.port = service_port(record.spec);
-    stop_grace = std::max(stop_grace, record.spec.stop_grace);
+    stop_grace = std::max(stop_grace, request_grace_of(record.spec));
     if (terms.ports.empty()) terms.ports = further_service_ports(record.spec);
     WorkloadTags tags{workload, record.spec.service ? pack_texts(record.spec.service->tags) : "",
                       pack_pairs(record.spec.labels)};
@@ -315,7 +315,7 @@ void Listing::update_terms(const std::string& service, const ClusterState& state
   if (terms.address_number != 0 && terms.address_port == 0) {
     terms.address_port = terms.port != 0 ? terms.port : kDefaultServicePort;
   }
-  if ((!terms.routes.empty() || terms.listen != 0) && stop_grace != kDefaultStopGrace)
+  if ((!terms.routes.empty() || terms.listen != 0) && stop_grace != kDefaultRequestGrace)
     terms.stop_grace = stop_grace;
   std::sort(terms.routes.begin(), terms.routes.end());
   terms.routes.erase(std::unique(terms.routes.begin(), terms.routes.end()), terms.routes.end());

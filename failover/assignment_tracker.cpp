@@ -19,13 +19,15 @@ auto assigned(const Placement& placement) {
   return std::make_tuple(placement.lost, placement.wanted, placement.status.phase == Phase::Done,
                          placement.token, placement.revision, placement.active, placement.released,
                          placement.exclusive, placement.lease, placement.turn, placement.index,
+                         placement.permit, placement.is_release_waived,
                          placement.status.newest_peer, std::cref(placement.pins),
                          std::cref(placement.promisers));
 }
 
 // The same for a workload.
 auto assigned(const WorkloadRecord& record) {
-  return std::tie(record.revision, record.unmanaged, record.spec, record.former);
+  return std::tie(record.revision, record.unmanaged, record.spec, record.former,
+                  record.image_builds);
 }
 
 void copy_for_assignments(const ClusterState& from, ClusterState& to) {

@@ -113,6 +113,7 @@ std::optional<rpc::Assignment> assignment_of(const ClusterState& state,
   if (workload != state.workloads.end()) {
     item.spec = spec_of(workload->second, placement.revision);
     item.unmanaged = workload->second.unmanaged;
+    item.image_builds = image_builds_of(workload->second, placement.revision);
   } else {
     item.spec.name = placement.workload;  // gone: there is only something to stop
   }
@@ -129,6 +130,8 @@ std::optional<rpc::Assignment> assignment_of(const ClusterState& state,
   }
   item.active = placement.active;
   item.released = placement.released;
+  item.permit = placement.permit;
+  item.is_release_waived = placement.is_release_waived;
   item.pins = placement.pins;
   item.turn = placement.turn;
   if (item.spec.group) {
@@ -153,6 +156,11 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
   std::vector<InstanceStatus> fresh;
   for (InstanceStatus status : statuses) {
     // An older master would drop these members.
+    if (state.version < kRelease0_13) {
+      status.killed_at = {};
+      status.killed_after = {};
+      status.image.reset();
+    }
     if (state.version < kRelease0_12) {
       status.timed_out = status.owes_release = false;
       status.release_failure.clear();

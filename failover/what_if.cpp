@@ -382,6 +382,7 @@ class ForecastSimulation {
       }
       const bool active = answer == Answer::Active && placement.active;
       status.standing = active ? Standing::Active : Standing::Standby;
+      status.owes_release = status.owes_release && active;  // hooks are expected to succeed
     }
     ReportInstances report;
     for (auto& [id, status] : statuses) report.statuses.push_back(std::move(status));

@@ -114,7 +114,7 @@ package() {
     shift 2
   fi
   version=${1:-$(dpkg-parsechangelog --show-field Version)}
-  [[ $version =~ ^[0-9][0-9A-Za-z.+~-]*$ ]] || die "package: '$version' is no version, such as 0.12.0+2"
+  [[ $version =~ ^[0-9][0-9A-Za-z.+~-]*$ ]] || die "package: '$version' is no version, such as 0.13.0+2"
   build "$preset" muster muster-hello muster-said # for all to see; what follows has a log
   packaging/make.sh "build/$preset" "$sysroot" "$architecture" "$version" "${@:2}" >build/package.log 2>&1 ||
     die "no package was made: $(tail -n 20 build/package.log)"

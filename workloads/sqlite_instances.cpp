@@ -98,7 +98,7 @@ Result<std::vector<StoredInstance>> SqliteInstances::load() {
       instance.pid = 0;
       instance.start_time = 0;
       instance.post_start_due = false;
-      instance.may_be_active = false;
+      instance.may_be_active = instance.assignment.owes_demote = false;
     }
     instances.push_back(std::move(instance));
   }

@@ -14,7 +14,7 @@ struct StoredInstance {
   std::uint64_t start_time = 0;  // clock ticks after boot: field 22 of /proc/PID/stat
   std::uint32_t restarts = 0;
   bool post_start_due = false;  // it runs, and its postStart has not ended well yet
-  bool started = false;         // it has passed its startup probe
+  bool started = false;         // it has passed its startup probe, or else its liveness probe
   // A member of a group: from before its promote hook starts until its demote hook has succeeded.
   bool may_be_active = false;
   bool ran_before_reboot = false;  // set when it is loaded: it had a pid in an earlier boot

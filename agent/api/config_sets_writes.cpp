@@ -61,7 +61,10 @@ ApiResponse propose_secrets(Request& request, PutSecret put) {
 }  // namespace
 
 ApiResponse put_config_set(Request& request) {
-  return change_config_set(request, parse_set(request.name, request.body));
+  Result<CommandBody> command = parse_set(request.name, request.body);
+  if (auto* put = command ? get_if<PutConfig>(&*command) : nullptr)
+    put->keeps_files = !request.query.has("prune");
+  return change_config_set(request, std::move(command));
 }
 ApiResponse revert_config_set(Request& request) {
   return change_config_set(request, parse_revert(request.name, request.body));

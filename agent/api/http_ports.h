@@ -38,6 +38,11 @@ struct Caller {
   // once more. Empty: there was none.
   std::string authorization;
 };
+// Its members are admins of an agent without identity. The package creates it.
+inline constexpr const char* kAdminGroup = "muster-admin";
+inline constexpr const char* kLocalAdminRemedy =
+    "run this as root, or as a member of the group muster-admin";
+
 // What a request came with.
 struct Credentials {
   std::string_view authorization;           // of the header of this name
@@ -121,8 +126,11 @@ struct HttpPorts {
   std::function<void(std::string query, Done<ApiResponse>)> live_here;
 
   // Fails with PermissionDenied when nobody is known by these, Unavailable when that cannot be
-  // found out now. Without it everybody who reaches the port is an admin: a plain cluster.
+  // found out now. Left out in a plain cluster.
   std::function<Result<Caller>(const Credentials&)> authenticate;
+  // In a plain cluster: the caller for a user of this machine, without its address. Left out with
+  // `insecure`: then everybody who reaches the port is an admin.
+  std::function<Caller(std::optional<std::uint32_t> user)> local_caller;
   // This body of a request to join has a token that is good now, as far as is known here. May be
   // left out.
   std::function<bool(const std::string& body)> knows_join_token;

@@ -209,9 +209,10 @@ ApiResponse put_key(Request& request) {
 ApiResponse delete_key(Request& request) { return change_key(request, nullptr); }
 
 ApiResponse delete_keys(Request& request) {
-  if (!request.query.has("prefix")) {
-    return problem(400, "wrong request", "prefix is missing: it selects the keys to delete",
-                   "send ?prefix=PREFIX; an empty one stands for every key");
+  if (request.query.text("prefix").empty() && !request.query.has("all")) {
+    return problem(400, "wrong request",
+                   "the prefix is missing or empty, which would delete every key: name a prefix, "
+                   "or confirm that with --all (?all)");
   }
   return propose_only(request, DeletePrefix{request.query.text("prefix")});
 }

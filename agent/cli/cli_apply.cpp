@@ -185,17 +185,6 @@ void warn_of_single_master(const AgentClient& client, const std::vector<Workload
   }
 }
 
-// In monit, a check belongs to the machine on which it is written.
-void warn_of_actions_everywhere(const std::vector<CheckSpec>& checks) {
-  for (const CheckSpec& check : checks) {
-    if (!check.on_failure || !is_per_node(check) || !check.constraints.empty()) continue;
-    std::fprintf(stderr,
-                 "muster: warning: check %s runs on every node, and so does its onFailure: select "
-                 "nodes with constraints\n",
-                 check.name.c_str());
-  }
-}
-
 std::string query_of(const ApplyArguments& from) {
   std::string query;
   const auto add = [&](const std::string& part) { query += (query.empty() ? "?" : "&") + part; };
@@ -243,7 +232,6 @@ Exit apply_files(const Target& target, const ApplyArguments& from,
   if (!body) return complain(body.error(), Exit::BadConfiguration);
   const std::vector<WorkloadSpec>& specs = manifest->workloads;
   warn_of_shell_syntax(specs);
-  warn_of_actions_everywhere(manifest->checks);
   const AgentClient client(target);
   if (from.dry)
     return show_changes(target, *manifest, client.post("/v1/dry-run" + query_of(from), *body));

@@ -39,6 +39,7 @@ struct SetArguments {
   std::optional<std::uint64_t> version;
   std::optional<std::uint64_t> other;
   std::optional<std::uint64_t> expected;
+  bool prune = false;
   bool wait = false;
   std::string timeout = "10m";
 };
@@ -87,11 +88,12 @@ Exit put_files(const Target& target, const SetArguments& from) {
   AgentClient::Headers headers;
   if (from.expected == 0U) headers = {{"If-None-Match", "*"}};
   if (from.expected > 0U) headers = {{"If-Match", '"' + std::to_string(*from.expected) + '"'}};
-  auto put = AgentClient(target).put(set_path(from), put_body(from, tree->files, !is_own), headers);
+  const std::string path = set_path(from) + (from.prune ? "?prune" : "");
+  auto put = AgentClient(target).put(path, put_body(from, tree->files, !is_own), headers);
   if (!put && put.error().code == Code::InvalidArgument && !stores_modes(target)) {
     complain({Code::Conflict, "note: this agent is too old to store the modes of files"},
              Exit::Done);
-    put = AgentClient(target).put(set_path(from), put_body(from, tree->files, false), headers);
+    put = AgentClient(target).put(path, put_body(from, tree->files, false), headers);
   }
   const bool in_file = !put && put.error().code == Code::InvalidArgument;
   return in_file ? complain(put.error(), Exit::BadConfiguration) : say_field(target, put, "result");
@@ -346,6 +348,8 @@ void add_config(CLI::App& app, Chosen& chosen) {
       ->add_option("--if-version", from->expected,
                    "only if this is the current version; 0: only if the set is new")
       ->type_name("N");
+  command->add_flag("--prune", from->prune,
+                    "confirm that the set loses the files that are not named");
   command = of_set("get", "Print the files of a config set, or one file", get_files);
   command->add_option("file", from->file, "the file's name in the config set");
   command->add_option("--at", from->version, "read this version instead of the newest")

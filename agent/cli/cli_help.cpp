@@ -43,7 +43,6 @@ constexpr auto kCommandAliases = std::to_array<HelpPair>({{"backup", "snapshot s
                                                           {"rollback", "rollout revert"},
                                                           {"rollout rollback", "rollout revert"},
                                                           {"rollout undo", "rollout revert"},
-                                                          {"stop", "delete"},
                                                           {"ui", "page"},
                                                           {"uncordon", "node uncordon"}});
 

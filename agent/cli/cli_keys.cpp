@@ -26,6 +26,7 @@ struct KeyArguments {
   std::optional<std::uint64_t> index;
   bool absent = false;
   bool below = false;
+  bool all = false;
 };
 
 std::string path_of(const std::string& key) { return "/v1/kv/" + percent_encoded(key); }
@@ -68,7 +69,8 @@ Exit put(const Target& target, const KeyArguments& from) {
 Exit remove(const Target& target, const KeyArguments& from) {
   const AgentClient client(target);
   if (!from.below) return say_index(target, client.remove(path_of(from.key), condition(from)));
-  return say_index(target, client.remove("/v1/kv?prefix=" + percent_encoded(from.key)));
+  return say_index(target, client.remove("/v1/kv?prefix=" + percent_encoded(from.key) +
+                                         (from.all ? "&all" : "")));
 }
 
 std::string text_of(const json& body, const char* name) {
@@ -177,8 +179,11 @@ void add_keys(CLI::App& app, Chosen& chosen) {
       ->excludes(index(write));
   CLI::App* erase = add_command(*kv, chosen, "delete", "Delete a key", arguments, remove);
   key(erase);
-  erase->add_flag("--prefix", arguments->below, "delete every key with this prefix")
-      ->excludes(index(erase));
+  CLI::Option* prefix =
+      erase->add_flag("--prefix", arguments->below, "delete every key with this prefix")
+          ->excludes(index(erase));
+  erase->add_flag("--all", arguments->all, "confirm that an empty prefix deletes every key")
+      ->needs(prefix);
   CLI::App* listing =
       add_command(*kv, chosen, "list", "List keys in sorted order", arguments, list);
   listing->add_option("prefix", arguments->key, "only keys with this prefix")->type_name(kKeyName);

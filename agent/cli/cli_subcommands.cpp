@@ -76,6 +76,8 @@ std::string unknown_subcommand(const CLI::App& command, const std::string& typed
   }
   const std::string suggestion = nearest(typed, known);
   const std::string none = command_path(command) + " has no " + in_quotes(typed);
+  if (command.get_parent() == nullptr && typed == "stop")
+    return none + ": `muster scale WORKLOAD 0` stops a workload, and `muster delete` removes it";
   return none +
          (suggestion.empty() ? "; it has " + listed(known) : ": did you mean " + suggestion + "?");
 }

@@ -202,6 +202,8 @@ struct Config {
   [[nodiscard]] bool founds() const;
   [[nodiscard]] bool is_master() const { return founds() || role == "master"; }
   [[nodiscard]] bool secured() const { return !identity.dir.empty(); }
+  // True if the rights of a client follow from its user on this machine.
+  [[nodiscard]] bool trusts_by_user() const { return !secured() && !insecure; }
   // metrics.listen can be reached from outside, and nobody has said that everybody may.
   [[nodiscard]] bool door_must_prove() const;
   // The same on two nodes when their cluster's name and their masters' names and RPC addresses are,

@@ -124,13 +124,14 @@ std::optional<ApiResponse> AsioConsulCall::refusal_of(const HttpHead& head) {
 Status AsioConsulCall::authorize() {
   if (!route_.role) return {};
   const HttpPorts& agent = context_->agent;
-  if (!agent.authenticate) {
-    caller.actor.name = "local";
-    caller.actor.role = to_text(Role::Admin);
-    return {};
-  }
   const std::string needed(to_text(*route_.role));
-  auto known = agent.authenticate({authorization_, caller.actor.address, std::nullopt});
+  Result<Caller> known = Caller{{"local", std::string(to_text(Role::Admin)), {}}, Role::Admin, {}};
+  if (agent.authenticate) {
+    known = agent.authenticate({authorization_, caller.actor.address, std::nullopt});
+  } else {
+    if (agent.local_caller) known = agent.local_caller(connection_->user());
+    known->actor.address = caller.actor.address;
+  }
   if (!known && known.error().code == Code::PermissionDenied) {
     if (agent.count) agent.count("muster_http_auth_failures_total", 1);
     const std::string remedy = "send a muster token of role " + needed + " in X-Consul-Token";
@@ -140,9 +141,10 @@ Status AsioConsulCall::authorize() {
   if (!known) return tl::unexpected(known.error());
   caller = std::move(*known);
   if (caller.role >= *route_.role) return {};
-  return fail(Code::PermissionDenied, "this takes the role " + needed + ", " +
-                                          in_quotes(caller.actor.name) + " has " +
-                                          std::string(to_text(caller.role)));
+  return fail(Code::PermissionDenied,
+              "this takes the role " + needed + ", " + in_quotes(caller.actor.name) + " has " +
+                  std::string(to_text(caller.role)) +
+                  (agent.authenticate ? "" : std::string(": ") + kLocalAdminRemedy));
 }
 
 ApiResponse AsioConsulCall::too_large() const {

@@ -54,6 +54,8 @@ class AsioConsulCall final : public ConsulCall,
    public:
     virtual void deliver(const ApiResponse& response) = 0;
     virtual void wake_after(Duration wait) = 0;  // calls on_deadline() after `wait`
+    [[nodiscard]] virtual std::optional<std::uint32_t>
+    user() = 0;  // of the client, on this machine
 
    protected:
     ~Connection() = default;

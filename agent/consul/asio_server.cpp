@@ -12,6 +12,7 @@
 #include "agent/consul/reads.h"
 #include "agent/http/asio_http_connection.h"
 #include "agent/net/http_head.h"
+#include "base/io/posix_socket_user.h"
 #include "base/ip_address.h"
 #include "base/problem.h"
 #include "base/text.h"
@@ -110,6 +111,11 @@ class ConsulServer::Client final : public HttpConnection, private AsioConsulCall
     if (!watching_) watch();
   }
 
+  std::optional<std::uint32_t> user() override {
+    if (!user_) user_ = user_of_client(client_->socket.native_handle());
+    return user_;
+  }
+
   void begin_call(const ConsulRoute& route, const HttpHead& head) {
     Connection& connection = *this;
     const auto call =
@@ -197,6 +203,7 @@ class ConsulServer::Client final : public HttpConnection, private AsioConsulCall
   HttpBodyReader body_;
   bool closes_after_call_ = false;
   std::string target_;
+  std::optional<std::uint32_t> user_;
   std::optional<ConsulRead> held_;
   bool only_reads_ = false;
   bool first_ = true;

@@ -91,6 +91,9 @@ void consul_delete_keys(const ConsulCallPtr& call) {
   const bool recurses = call->query.has("recurse");
   if (recurses && call->query.has("cas"))
     return call->answer(consul_refusal(400, "Conflicting flags: use one of cas and recurse"));
+  if (recurses && call->name.empty() && !call->query.has("all"))
+    return call->answer(
+        consul_refusal(400, "an empty prefix would delete every key: confirm that with ?all"));
   if (!accepts_key(*call, recurses)) return;
   call->body.clear();
   if (!recurses) return propose_key_change(call, key_change_of(*call, KeyVerb::Delete));

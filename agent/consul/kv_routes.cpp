@@ -14,7 +14,7 @@ std::span<const ConsulRoute> consul_kv_routes() {
       ConsulRoute{"GET", "/v1/kv", Role::Viewer, "recurse,keys,raw", consul_get_keys},
       ConsulRoute{"PUT", "/v1/kv/", Role::Operator, "flags,cas,acquire,release", consul_put_key,
                   kValueBytesMax},
-      ConsulRoute{"DELETE", "/v1/kv/", Role::Operator, "recurse,cas", consul_delete_keys},
+      ConsulRoute{"DELETE", "/v1/kv/", Role::Operator, "recurse,cas,all", consul_delete_keys},
       ConsulRoute{"PUT", "/v1/txn", Role::Operator, "", consul_transaction, kTransactionBytesMax},
       ConsulRoute{"PUT", "/v1/session/create", Role::Operator, "", consul_create_session},
       ConsulRoute{"PUT", "/v1/session/renew/", Role::Operator, "", consul_renew_session},

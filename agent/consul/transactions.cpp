@@ -75,6 +75,9 @@ void read_key_operation(workloads::ConsulObject from, std::size_t number, Parsed
     if (const std::string name = from.text(scope); !name.empty() && name != "default")
       from.refuse(scope, "muster has no namespaces and partitions");
   }
+  if (verb == "delete-tree" && operation.key.empty())
+    from.wrong("Key",
+               "an empty prefix would delete every key: send DELETE /v1/kv/?recurse&all for that");
   from.finish();
   const auto* known = std::ranges::find(kVerbNames, verb, &VerbName::name);
   if (known == kVerbNames.end())

@@ -19,6 +19,7 @@
 #include "base/model/command.h"
 #include "base/model/gossip.h"
 #include "base/model/identity.h"
+#include "base/model/image_build.h"
 #include "base/model/raft_types.h"
 #include "base/model/rpc.h"
 #include "base/time.h"
@@ -150,6 +151,7 @@ struct ProcessNotStarted {
   InstanceId instance = 0;
   std::uint64_t attempt = 0;
   Error error;
+  bool has_downloaded = false;  // as StartProcess::only_downloads has asked; `error` is unused
 };
 // A driver's report of a change in an instance that was started or is watched. Repeated reports
 // have no effect. Drivers that only start a process and wait for its exit do not send this.
@@ -172,6 +174,18 @@ struct ProcessExited {  // no process of the instance is left
     GiveUp,   // the service manager that restarts the instance has given up
   };
   Next next = Next::Policy;
+  Duration killed_after{};  // systemd has killed it when this time to stop was over; else 0
+};
+// What a driver has learned about an instance from its unit, its container or its image.
+struct ProcessDescribed {
+  InstanceId instance = 0;
+  std::optional<Duration> stop_timeout{};  // its own time from SIGTERM to SIGKILL
+  BoxedOptional<ImageBuild> image{};
+};
+// An instance that must not run twice has started work that would outlive its processes.
+struct ProcessEscaped {
+  InstanceId instance = 0;
+  std::string why;  // for people
 };
 // Answers a SignalProcess with Signal::Kill, unless ProcessExited comes first. SIGKILL has reached
 // all remaining processes, so none of them executes any more code.
@@ -333,7 +347,8 @@ using Event =
             MastersAnnounced, ComponentChanged, FilesWritten, AgentsConfigUsed, SamplesTaken,
             PauseFailed, StateDirectoryChecked, LinkChanged, PreflightEnded, health::CheckEnded,
             health::ActionEnded, health::TtlUpdated, Downloaded, ProcessKilled, StreamProgress,
-            InputDelayed, LongTurn, OutputRead, RequestsCounted, DrainsInspected, VolumeFound>;
+            InputDelayed, LongTurn, OutputRead, RequestsCounted, DrainsInspected, VolumeFound,
+            ProcessDescribed, ProcessEscaped>;
 // The callback to which drivers pass each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -47,6 +48,9 @@ struct StartProcess {  // answered by ProcessStarted or ProcessNotStarted with t
   // For an instance with a lease: the program must not start after this time. ProcessNotStarted
   // then has Code::Timeout.
   Instant not_after = kNever;
+  std::optional<std::uint32_t> index{};  // MUSTER_INDEX
+  ImageBuilds image_builds{};            // it must run the one for this machine, if there is one
+  bool only_downloads = false;           // its artifacts and its image; nothing is started
 };
 // With Release, a systemd unit keeps running, but the instance counts as ended.
 enum class Signal { Terminate, Kill, Release };
@@ -65,6 +69,7 @@ struct WatchProcess {  // for an adopted process; ProcessExited must follow when
   std::int64_t pid = 0;
   std::uint64_t start_time = 0;
   WorkloadSpec spec;
+  std::optional<std::uint32_t> index{};  // MUSTER_INDEX
 };
 struct RunProbe {  // answered by ProbeEnded; an answer after the timeout does no harm
   InstanceId instance = 0;
@@ -84,8 +89,19 @@ struct RunProbe {  // answered by ProbeEnded; an answer after the timeout does n
 // Whether this probe is a group's `check`, or a command in its place. It never runs beside a hook
 // of the same instance: RunHook kills it, and it is then not answered.
 [[nodiscard]] bool is_check(const WorkloadSpec& spec, health::ProbeRole role);
-// LateRelease is onRelease after the lease was lost. It cannot open IP sockets.
-enum class Hook { PostStart, PreStop, Promote, Demote, Acquire, Release, LateRelease };
+enum class Hook {
+  PostStart,
+  PreStop,
+  Promote,
+  Demote,
+  Acquire,
+  Release,
+  LateRelease,  // onRelease after the lease was lost; it cannot open IP sockets
+  FinalDemote,  // demote after the process has ended
+  LateDemote,   // the same after the lease was lost; it cannot open IP sockets
+};
+// True if the hook runs inside the instance's container, and so only while that exists.
+[[nodiscard]] bool runs_in_container(const WorkloadSpec& spec, Hook hook);
 [[nodiscard]] std::string_view to_text(Hook hook);  // the YAML key, such as "postStart"
 // Empty if the workload has no such hook.
 [[nodiscard]] const std::vector<std::string>& command_of(const WorkloadSpec& spec, Hook hook);

@@ -10,6 +10,7 @@
 #include "agent/http/asio_upstream.h"
 #include "agent/net/asio_connection.h"
 #include "agent/net/posix_clock.h"
+#include "base/io/posix_socket_user.h"
 #include "base/problem.h"
 #include "identity/openssl_tls.h"
 
@@ -127,6 +128,9 @@ class AsioTlsFront::Impl {
   void serve(const ConnectionPtr& connection, const Address& from) {
     std::vector<std::pair<std::string, std::string>> claims{
         {"X-Muster-Front", options_.server.secret}, {"X-Muster-Peer-Address", from.host}};
+    if (const auto id = options_.names_users ? user_of_client(connection->socket.native_handle())
+                                             : std::nullopt)
+      claims.emplace_back("X-Muster-Peer-Uid", std::to_string(*id));
     const ssl_st* const session = tls_ != nullptr ? connection->channel->tls() : nullptr;
     if (const auto user = session != nullptr ? identity::user_of(session) : std::nullopt) {
       if (!one_line_text(user->name) || !one_line_text(user->cluster)) {

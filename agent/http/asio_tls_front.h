@@ -32,6 +32,7 @@ struct FrontOptions {
   Duration turn_patience = std::chrono::seconds(5);     // with the server, for its turn
   Duration client_patience = std::chrono::seconds(10);  // with who stops in the middle
   Duration body_patience = std::chrono::seconds(20);    // with a request's body as a whole
+  bool names_users = false;  // tells the server the user ID of a client on this machine
 };
 
 class AsioTlsFront {

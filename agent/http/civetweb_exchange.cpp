@@ -65,6 +65,10 @@ void Exchange::read_front(std::string_view front) {
   if (bypassed_front_) return;
   address_ = header("X-Muster-Peer-Address");
   is_own_node_ = has_header("X-Muster-Peer-Own-Node") && !has_header("Authorization");
+  const std::string_view id = header("X-Muster-Peer-Uid");
+  if (std::uint32_t number = 0;
+      std::from_chars(id.data(), id.data() + id.size(), number).ec == std::errc())
+    user_ = number;
   const auto role = parse_role(header("X-Muster-Peer-Role"));
   if (!role || header("X-Muster-Peer-Name").empty()) return;
   UserIdentity user;

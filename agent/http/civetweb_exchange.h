@@ -43,6 +43,8 @@ class Exchange {
   [[nodiscard]] const std::optional<UserIdentity>& certificate() const { return certificate_; }
   // The client has shown this node's own certificate, and no token.
   [[nodiscard]] bool is_own_node() const { return is_own_node_; }
+  // Of a client on this machine, if FrontOptions::names_users is set.
+  [[nodiscard]] std::optional<std::uint32_t> user() const { return user_; }
   // It came around the TLS front and must not be answered.
   [[nodiscard]] bool bypassed_front() const { return bypassed_front_; }
   // Its head can be read in two ways: it must be refused, with this.
@@ -81,6 +83,7 @@ class Exchange {
   std::uint16_t port_ = 0;
   std::optional<UserIdentity> certificate_;
   bool is_own_node_ = false;
+  std::optional<std::uint32_t> user_;
   bool bypassed_front_ = false;
   std::optional<HttpRefusal> unclear_;
   bool streams_ = false;

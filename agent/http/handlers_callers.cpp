@@ -48,10 +48,11 @@ ApiResponse not_admitted(const Error& why, Role needed) {
       .with("WWW-Authenticate", "Bearer realm=\"muster\"");
 }
 
-ApiResponse too_low(const Caller& caller, Role needed) {
+ApiResponse too_low(const Caller& caller, Role needed, bool is_local) {
   return problem(403, "not permitted",
                  "this takes the role " + std::string(to_text(needed)) + ", " +
-                     in_quotes(caller.actor.name) + " has " + std::string(to_text(caller.role)));
+                     in_quotes(caller.actor.name) + " has " + std::string(to_text(caller.role)),
+                 is_local ? kLocalAdminRemedy : "");
 }
 
 // Who wants to join, and by which token: names only, and none that nobody could have.
@@ -101,9 +102,13 @@ Result<Caller> Handlers::authenticate(const Exchange& exchange) {
                                 exchange.certificate(),
                                 check_pinged(exchange.method(), exchange.path())});
   }
-  Caller anybody;
-  anybody.actor = {"local", std::string(to_text(Role::Admin)), exchange.address()};
-  return anybody;
+  Caller caller{{"local", std::string(to_text(Role::Admin)), {}}, Role::Admin, {}};
+  if (ports_.local_caller) caller = ports_.local_caller(exchange.user());
+  caller.actor.address = exchange.address();
+  // A Prometheus on this machine has a user of its own, and sends its alerts here.
+  if (exchange.method() == "POST" && exchange.path() == "/alertmanager/api/v2/alerts")
+    caller.role = std::max(caller.role, Role::Operator);
+  return caller;
 }
 
 // Counted, and for the audit log as long as there are not too many of them. What is shown is looked
@@ -142,7 +147,8 @@ std::optional<ApiResponse> Handlers::authorize(const Exchange& exchange, const R
     return not_admitted(admitted.error(), *route.role);
   }
   trail.caller = std::move(*admitted);
-  if (trail.caller.role < *route.role) return too_low(trail.caller, *route.role);
+  if (trail.caller.role < *route.role)
+    return too_low(trail.caller, *route.role, !ports_.authenticate);
   return only_at_masters(exchange, route);
 }
 
@@ -152,7 +158,8 @@ std::optional<ApiResponse> Handlers::authorize_again(const OpenRequest& request)
   if (!role) return std::nullopt;
   const auto still = authenticate(request.exchange);
   if (!still) return not_admitted(still.error(), *role);
-  return still->role < *role ? std::optional(too_low(*still, *role)) : std::nullopt;
+  return still->role < *role ? std::optional(too_low(*still, *role, !ports_.authenticate))
+                             : std::nullopt;
 }
 
 // A certificate proves something to whom it is shown. What an agent says of it proves nothing to

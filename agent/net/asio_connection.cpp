@@ -5,6 +5,7 @@
 
 #include <asio/post.hpp>
 
+#include "agent/net/posix_socket.h"
 #include "base/io/asio_sockets.h"
 
 namespace muster::agent {
@@ -51,6 +52,13 @@ void retransmit_promptly(tcp::socket& socket) {
   // Where a kernel lacks one, the stream only recovers later.
   for (const auto& [name, value] : {std::pair(kThinLinearTimeouts, 1), std::pair(kRtoMaxMs, 1000)})
     ::setsockopt(socket.native_handle(), IPPROTO_TCP, name, &value, sizeof value);
+}
+
+void tune_for_frames(asio::ip::tcp::socket& socket) {
+  set_options(socket);
+  retransmit_promptly(socket);
+  probe_when_idle(socket);
+  keep_little_unsent(socket.native_handle());
 }
 
 void probe_when_idle(tcp::socket& socket) {

@@ -41,6 +41,8 @@ void retransmit_promptly(asio::ip::tcp::socket& socket);
 // the tables of firewalls.
 void probe_when_idle(asio::ip::tcp::socket& socket);
 
+void tune_for_frames(asio::ip::tcp::socket& socket);  // all of these, and keep_little_unsent()
+
 struct Connection {
   explicit Connection(asio::ip::tcp::socket accepted);
   explicit Connection(asio::io_context& io);

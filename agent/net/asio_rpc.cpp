@@ -31,6 +31,7 @@ constexpr std::size_t kIdleBufferMax = 1024;
 constexpr int kReadsInARow = 16;               // before others have their turn
 constexpr std::size_t kWrittenAtOnceMax = 32;  // streams that are not urgent, in one flush()
 constexpr std::size_t kUnsentAnswersMax = std::size_t{64} << 20;  // a quarter on one stream
+constexpr const char* kOtherUser = "its user is neither root nor that of this agent";
 constexpr auto kFlushPatience = std::chrono::seconds(1);
 
 struct Stream : Connection {
@@ -181,6 +182,13 @@ class AsioRpc::Impl {
   }
 
   // --- becoming a stream ---
+  bool admits(const StreamPtr& stream, bool is_accepted) {
+    if (!handlers_.admits || handlers_.admits(stream->socket.native_handle(), is_accepted))
+      return true;
+    drop(stream, "other_user", kOtherUser);
+    return false;
+  }
+
   void connect_to(StreamId id, const StreamPtr& stream, const AddressPerFamily& to) {
     auto wanted = [this, id, stream] { return is_current(id, stream); };
     auto connected = [this, id, stream](const asio::error_code& error) {
@@ -189,6 +197,7 @@ class AsioRpc::Impl {
       }
       if (error) return end(id, error.message());
       prepare(*stream, identity::TlsEnd::NodeClient);
+      if (!admits(stream, false)) return end(id, kOtherUser);
       if (tls_ == nullptr) return opened(id, stream, std::nullopt);
       if (handlers_.on_reached) handlers_.on_reached(id);
       if (!is_current(id, stream)) return;
@@ -232,6 +241,7 @@ class AsioRpc::Impl {
   }
 
   void welcome(const StreamPtr& stream) {
+    if (!admits(stream, true)) return stream->shut();
     if (tls_ == nullptr) return accepted(stream, std::nullopt);
     handshakes_->begin(stream, [this, stream](const auto& refused) {
       if (refused) {
@@ -261,11 +271,8 @@ class AsioRpc::Impl {
   }
 
   void prepare(Stream& stream, identity::TlsEnd end) {
-    set_options(stream.socket);
-    retransmit_promptly(stream.socket);
-    probe_when_idle(stream.socket);
+    tune_for_frames(stream.socket);
     const int descriptor = stream.socket.native_handle();
-    keep_little_unsent(descriptor);
     if (tls_ == nullptr) {
       stream.channel.emplace(descriptor);
     } else {

@@ -49,6 +49,8 @@ class AsioRpc {
     // A large frame is moving; `sending`: frames wait at this end. May be empty.
     std::function<void(StreamId, bool sending)> on_progress;
     std::function<void(Duration)> on_delay;  // of the backlog; may be empty
+    // Whether a plain stream on this socket may stand. May be empty: any may.
+    std::function<bool(int socket, bool is_accepted)> admits;
   };
   struct Traffic {  // since the beginning, on the wire
     std::uint64_t bytes_received = 0;

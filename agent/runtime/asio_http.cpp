@@ -15,6 +15,7 @@
 #include "agent/api/status_page.h"
 #include "agent/core/credentials.h"
 #include "agent/net/posix_clock.h"
+#include "agent/runtime/host/posix_local_users.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/posix_diagnosis.h"
 #include "base/hosts.h"
@@ -403,6 +404,11 @@ HttpPorts AsioHttp::http_ports() {
   ports.refused_alerts = [this](const std::string& from, const std::string& why) {
     dropped("a post", "wrong_alerts", why, {from, 0});
   };
+  if (behind_.config.trusts_by_user()) {
+    ports.local_caller = [users = std::make_shared<PosixLocalUsers>()](auto user) {
+      return users->caller_of(user);
+    };
+  }
   if (!behind_.config.secured()) return ports;
   ports.authenticate = [this](const Credentials& shown) { return authenticate(shown); };
   ports.knows_join_token = [this](const std::string& body) {
@@ -431,6 +437,7 @@ Status AsioHttp::open_server() {
   server_ = std::move(*server);
   FrontOptions front;
   front.listen = listen;
+  front.names_users = behind_.config.trusts_by_user();
   if (tls && leaves_loopback_out(listen)) front.also = Address{"127.0.0.1", listen.port};
   front.server = server_->for_proxy();
   auto opened = AsioTlsFront::open(front, tls, [this](const AsioRpc::Dropped& what) {

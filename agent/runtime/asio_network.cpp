@@ -4,6 +4,7 @@
 
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
+#include "base/io/posix_socket_user.h"
 
 namespace muster::agent {
 namespace {
@@ -20,10 +21,10 @@ AsioNetwork::AsioNetwork(asio::io_context& io, collector::Instruments& instrumen
                          Happened happened)
     : io_(io), instruments_(instruments), happened_(std::move(happened)) {}
 
-Status AsioNetwork::open(const ListenConfig& listen, std::shared_ptr<health::OpensslSealer> sealer,
+Status AsioNetwork::open(const Config& config, std::shared_ptr<health::OpensslSealer> sealer,
                          std::shared_ptr<identity::OpensslTls> tls) {
-  if (Status status = open_gossip(listen, std::move(sealer)); !status) return status;
-  return open_rpc(listen, std::move(tls));
+  if (Status status = open_gossip(config.listen, std::move(sealer)); !status) return status;
+  return open_rpc(config, std::move(tls));
 }
 
 Status AsioNetwork::open_gossip(const ListenConfig& listen,
@@ -59,8 +60,7 @@ Status AsioNetwork::open_gossip(const ListenConfig& listen,
   return {};
 }
 
-Status AsioNetwork::open_rpc(const ListenConfig& listen,
-                             std::shared_ptr<identity::OpensslTls> tls) {
+Status AsioNetwork::open_rpc(const Config& config, std::shared_ptr<identity::OpensslTls> tls) {
   AsioRpc::Handlers handlers;
   handlers.on_reached = [this](StreamId stream) { happened_(StreamReached{stream}); };
   handlers.on_opened = [this](StreamId stream, const AsioRpc::Peer& peer) {
@@ -85,8 +85,13 @@ Status AsioNetwork::open_rpc(const ListenConfig& listen,
     instruments_.count("muster_rpc_dropped_total", {{"reason", what.reason}});
     say_dropped("RPC", what.reason, what.meaning, what.from);
   };
-  auto rpc =
-      AsioRpc::open(io_, {listen.address, listen.rpc_port}, std::move(tls), std::move(handlers));
+  if (config.trusts_by_user()) {  // an agent's requests and orders run programs
+    handlers.admits = [](int socket, bool is_accepted) {
+      return is_root_or_own_user(is_accepted ? user_of_client(socket) : user_of_server(socket));
+    };
+  }
+  auto rpc = AsioRpc::open(io_, {config.listen.address, config.listen.rpc_port}, std::move(tls),
+                           std::move(handlers));
   if (!rpc) return tl::unexpected(rpc.error());
   rpc_ = std::move(*rpc);
   return {};

@@ -34,7 +34,7 @@ class AsioNetwork {
 
   // Binds both ports. Gossip is unencrypted without `sealer`, and streams are unencrypted without
   // `tls`. All functions below require that this call has succeeded.
-  Status open(const ListenConfig& listen, std::shared_ptr<health::OpensslSealer> sealer,
+  Status open(const Config& config, std::shared_ptr<health::OpensslSealer> sealer,
               std::shared_ptr<identity::OpensslTls> tls);
 
   void act(health::SendPacket& effect);
@@ -67,7 +67,7 @@ class AsioNetwork {
 
  private:
   Status open_gossip(const ListenConfig& listen, std::shared_ptr<health::OpensslSealer> sealer);
-  Status open_rpc(const ListenConfig& listen, std::shared_ptr<identity::OpensslTls> tls);
+  Status open_rpc(const Config& config, std::shared_ptr<identity::OpensslTls> tls);
   void dropped(health::GossipDrop reason, const Address& from);
   void on_send_failed(const Address& to, const std::string& why);
 

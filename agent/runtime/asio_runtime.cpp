@@ -97,7 +97,7 @@ Runtime::Runtime(Config own, const LayeredConfig& first, Prepared prepared,
 }
 
 Status Runtime::open() {
-  Status status = network_.open(config_.listen, identity_.sealer(), identity_.tls());
+  Status status = network_.open(config_, identity_.sealer(), identity_.tls());
   if (status) status = http_.open();
   return status ? services_.open(http_.ports()) : status;
 }

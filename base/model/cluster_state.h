@@ -20,6 +20,7 @@
 #include "base/model/check.h"
 #include "base/model/config_set.h"
 #include "base/model/event.h"
+#include "base/model/image_build.h"
 #include "base/model/key_value.h"
 #include "base/model/limits.h"
 #include "base/model/node_condition.h"
@@ -170,6 +171,7 @@ struct WorkloadRecord {
   // instances end first. Cleared by its first instance. Since 0.12.
   bool follows_pruned = false;
   BoxedOptional<FailedRelease> failed_release{};  // until it is acknowledged; since 0.12
+  std::vector<RevisionBuild> image_builds{};      // oldest first; since 0.13
   // How many copies it wants, unless it is a job or on every node.
   [[nodiscard]] std::uint32_t replicas() const { return count ? count->replicas : spec.replicas; }
   bool operator==(const WorkloadRecord&) const = default;
@@ -235,8 +237,13 @@ struct InstanceStatus {
   // 0.12.
   bool timed_out = false;
   // These two: since 0.12.
-  bool owes_release = false;      // onRelease has yet to undo what promote or onAcquire has done
-  std::string release_failure{};  // of the last onRelease, until onAcquire runs again
+  bool owes_release = false;  // demote or onRelease has yet to undo what promote or onAcquire did
+  std::string release_failure{};  // of the last of those, until the instance is active again
+  // These four: since 0.13.
+  bool asks_to_begin = false;         // only its StartPermit is missing, or was
+  WallTime killed_at{};               // it was last killed because its time to stop was over
+  Duration killed_after{0};           // that time
+  BoxedOptional<ImageBuild> image{};  // that its container runs
   bool operator==(const InstanceStatus&) const = default;
 };
 
@@ -263,6 +270,14 @@ struct Promisers {
 };
 
 enum class Wanted { Run, Stop };
+
+// An attempt of a job begins only after the masters have recorded that it may. So they know of one
+// on a lost node whether it can have begun.
+enum class StartPermit {
+  NotNeeded,  // it is no job, or a master or its agent is older than 0.13
+  Withheld,
+  Given,
+};
 
 struct Placement {
   InstanceId instance = 0;
@@ -310,6 +325,11 @@ struct Placement {
   std::uint32_t start_ms = 0;  // of its recent starts, the longest InstanceStatus::start_ms
   NodeName drained_from{};     // of an exclusive one: the draining node that it may go back to
   bool hands_over = false;     // it gives up its lease in a planned move; since 0.12
+  // These two: since 0.13.
+  StartPermit permit = StartPermit::NotNeeded;
+  // Nobody waits for the release that it owes: another instance has been the holder since, or an
+  // operator has acknowledged the failure.
+  bool is_release_waived = false;
   // Restarts here, and moves: each was after one restart or more.
   [[nodiscard]] std::uint32_t setbacks() const {
     return status.restarts + static_cast<std::uint32_t>(given_up_on.size());

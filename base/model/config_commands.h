@@ -42,6 +42,8 @@ struct PutConfig {
   NodeName canary{};    // see Rollout::canary
   std::string shown{};  // the coordinator sets this and `secrets`; see SetVersion
   std::vector<std::string> secrets{};
+  // The coordinator refuses the command if the set would lose a file. Never stored; since 0.13.
+  bool keeps_files = false;
   bool operator==(const PutConfig&) const = default;
 };
 struct DeleteConfig {  // Conflict while the config set is in use

@@ -69,6 +69,9 @@ constexpr EventMessage kMessages[] = {
      "instance {instance} of {workload} on {node}: {reason}[{?called_off}; the move is called "
      "off]"},
     {"instance-stopping", "instance {instance} of {workload} on {node} is being stopped: {reason}"},
+    {"instance-killed",
+     "instance {instance} of {workload} on {node} was killed, because it had not stopped after "
+     "{timeout}"},
     {"instance-stopped", "instance {instance} of {workload} on {node} ended: {reason}"},
     {"instance-kept",
      "instance {instance} of {workload} on {node} lived on while its node was away"},

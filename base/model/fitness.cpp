@@ -97,13 +97,48 @@ bool stays_by_default(const WorkloadRecord& record, const Placement& placement) 
          record.spec.restart.elsewhere != true;
 }
 
+Duration first_start_allowance(const WorkloadSpec& spec) {
+  if (spec.startup || !spec.liveness || spec.liveness->initial_delay != Duration{0}) return {};
+  return std::chrono::minutes(5);
+}
+
+namespace {
+
+bool has_image_volumes(const WorkloadRecord& record) {
+  return std::ranges::any_of(record.image_builds, [&](const RevisionBuild& one) {
+    return one.build.has_volumes &&
+           (one.revision == record.revision ||
+            std::ranges::contains(record.former, one.revision, &FormerSpec::revision));
+  });
+}
+
+}  // namespace
+
+bool keeps_data(const WorkloadRecord& record) {
+  return keeps_data(record.spec) || has_image_volumes(record);
+}
+
+// An image's volumes are never on shared storage, whatever `update.makeRoom` says.
+bool is_replaced_at_home(const WorkloadRecord& record) {
+  return is_replaced_at_home(record.spec) ||
+         (record.roll.open() && has_image_volumes(record) && !record.spec.on_every_node);
+}
+
+ImageBuilds image_builds_of(const WorkloadRecord& record, std::uint64_t revision) {
+  ImageBuilds builds;
+  for (const RevisionBuild& one : record.image_builds) {
+    if (one.revision == revision) builds.push_back(one.build);
+  }
+  return builds;
+}
+
 bool holds_successor_back(const ClusterState& state, const Placement& placement) {
-  if (!placement.status.owes_release) return false;
+  if (!placement.status.owes_release || placement.is_release_waived) return false;
   const auto node = state.nodes.find(placement.node);
   if (node == state.nodes.end()) return false;
   const auto found = state.workloads.find(placement.workload);
   const WorkloadRecord* record = found == state.workloads.end() ? nullptr : &found->second;
-  const bool awaits = record != nullptr && record->spec.await_release;
+  const bool awaits = record != nullptr && awaits_release(record->spec, state.version);
   // Only its agent may have stopped, so an operator must decide.
   if (node->second.state == NodeState::Left)
     return awaits && record->failed_release && record->failed_release->node == placement.node;
@@ -124,7 +159,8 @@ const Placement* release_awaited(const ClusterState& state, const std::string& w
 }
 
 Callback callback_of(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
-  if (record.spec.await_release) {
+  const bool awaits = awaits_release(record.spec, state.version);
+  if (awaits) {
     for (const Placement* one : placements_of(state, record.spec.name)) {
       if (!one->status.release_failure.empty() && holds_successor_back(state, *one))
         return {one->node, true};
@@ -135,14 +171,14 @@ Callback callback_of(const ClusterState& state, const WorkloadRecord& record, Wa
   if (found == state.nodes.end()) return {};
   const NodeRecord& node = found->second;
   const bool is_drained = node.maintenance == Maintenance::Draining && now >= node.drain_by;
-  const bool stays = node.state == NodeState::Alive && !node.cut_off &&
-                     (!node.leaves() || record.spec.await_release);
+  const bool stays = node.state == NodeState::Alive && !node.cut_off && (!node.leaves() || awaits);
   return {stays && !is_drained ? found->first : NodeName()};
 }
 
 std::string called_off_text(const WorkloadRecord& record, const NodeName& node) {
-  return "it stays on " + node + ", where onRelease has failed: correct that, then run `muster " +
-         "acknowledge workload " + record.spec.name + "`";
+  return "it stays on " + node + ", where " + release_hook_of(record.spec) +
+         " has failed: correct that, then run `muster acknowledge workload " + record.spec.name +
+         "`";
 }
 
 WallTime ready_counts_at(const WorkloadSpec& spec, const Placement& placement) {

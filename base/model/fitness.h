@@ -49,7 +49,17 @@ inline constexpr const char* kUnreadyRemedy =
     "a `liveness` probe restarts a program that hangs, and `restart.elsewhere: true` lets one move "
     "that keeps nothing on its node";
 
-// Whether no instance on another node may get the lease before this one's onRelease has succeeded.
+// How long a process may take until it first passes its liveness probe. 0 if the workload says how
+// long a start takes, with a startup probe or an initial delay.
+[[nodiscard]] Duration first_start_allowance(const WorkloadSpec& spec);
+
+// Like the functions for its spec, but an image's VOLUME counts too. It ties an instance to its
+// node only in a rollout.
+[[nodiscard]] bool keeps_data(const WorkloadRecord& record);
+[[nodiscard]] bool is_replaced_at_home(const WorkloadRecord& record);
+[[nodiscard]] ImageBuilds image_builds_of(const WorkloadRecord& record, std::uint64_t revision);
+
+// Whether no instance on another node may get the lease before this one's release has succeeded.
 [[nodiscard]] bool holds_successor_back(const ClusterState& state, const Placement& placement);
 // The instance whose onRelease an instance on `node` must wait for; null if there is none.
 [[nodiscard]] const Placement* release_awaited(const ClusterState& state,

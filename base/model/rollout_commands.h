@@ -143,10 +143,10 @@ struct KeepSchedule {
 enum class TaskEnd {
   Succeeded,
   Failed,
-  Lost,       // the outcome is unknown; the task is repeated without using up a retry
-  Skipped,    // the task's node is not eligible for this job
+  Lost,     // its node is out of reach. Before 0.13, the task is repeated without using up a retry
+  Skipped,  // the task's node is not eligible for this job
   Abandoned,  // the task's node is gone, so the task has failed permanently
-  Moved       // the node could not start the task, or had to give it up; since 0.10
+  Moved       // the attempt never began, and uses up no retry; since 0.10
 };
 struct TaskResult {
   NodeName node;            // identifies the task by RunTask::node

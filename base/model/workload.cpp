@@ -164,6 +164,9 @@ WorkloadSpec as_it_runs(WorkloadSpec spec) {
   spec.tolerations.clear();
   spec.restart.immediate = Switch::Default;
   spec.restart.elsewhere.reset();
+  // Earlier versions stored these two as unset, and the same file must restart nothing.
+  if (spec.stop_grace == kFormerStopGrace) spec.stop_grace.reset();
+  if (spec.await_release == false) spec.await_release.reset();
   if (spec.job) spec.job = JobSpec();
   if (spec.group) {
     spec.group->standbys = 1;
@@ -204,11 +207,20 @@ std::string_view to_text(WithoutQuorum rule) {
   return "";
 }
 
+bool awaits_release(const WorkloadSpec& spec, std::uint32_t version) {
+  return spec.await_release.value_or(version >= kRelease0_13 &&
+                                     spec.without_quorum != WithoutQuorum::Takeover);
+}
+
+bool escapes_fencing(std::string_view program) {
+  constexpr auto kPrograms =
+      std::to_array<std::string_view>({"docker", "docker-compose", "nerdctl", "podman",
+                                       "podman-compose", "podman-remote", "ssh", "systemd-run"});
+  return std::ranges::contains(kPrograms, program);
+}
+
 bool escapes_pause(std::string_view program) {
-  constexpr std::array<std::string_view, 10> kPrograms{
-      "docker", "docker-compose", "nerdctl",    "podman", "podman-remote", "runuser", "ssh",
-      "su",     "sudo",           "systemd-run"};
-  return std::ranges::count(kPrograms, program) != 0;
+  return escapes_fencing(program) || program == "runuser" || program == "su" || program == "sudo";
 }
 
 namespace {
@@ -291,7 +303,7 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
                image_pull_secret, named_ports, validate_files, stop_signal, kill_mode, template_env,
                public_name, await_release] = spec;
   const auto& [when, initial, cap, attempts, interval, moves, immediate, elsewhere] = restart;
-  if (await_release) return kRelease0_12;
+  if (await_release == true) return kRelease0_12;
   const std::uint32_t probes = probes_since(spec);
   // Only `immediate: true` needs 0.11. An older agent never restarts an instance immediately, so it
   // already behaves as `false` demands.

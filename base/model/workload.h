@@ -132,7 +132,12 @@ enum class KillMode {
 };
 [[nodiscard]] std::string_view to_text(KillMode mode);  // "control-group", "mixed"
 
-inline constexpr Duration kDefaultStopGrace = std::chrono::seconds(10);
+inline constexpr Duration kDefaultStopGrace = std::chrono::seconds(90);           // systemd's
+inline constexpr Duration kDefaultContainerStopGrace = std::chrono::seconds(10);  // podman's
+inline constexpr Duration kDefaultRequestGrace = std::chrono::seconds(10);
+inline constexpr Duration kDefaultFailoverGrace = std::chrono::seconds(10);
+// Versions before 0.13 stored this for a file without stopGracePeriod.
+inline constexpr Duration kFormerStopGrace = std::chrono::seconds(10);
 inline constexpr Duration kDefaultLeaseDuration = std::chrono::seconds(2);
 inline constexpr Duration kDefaultMaxPause = std::chrono::seconds(30);
 
@@ -164,7 +169,7 @@ struct WorkloadSpec {
   BoxedOptional<ProbeSpec> startup;  // until it passes, the others are not asked
   BoxedOptional<ProbeSpec> liveness;
   BoxedOptional<ProbeSpec> readiness;
-  Duration stop_grace = kDefaultStopGrace;  // for open requests, and again from SIGTERM to SIGKILL
+  std::optional<Duration> stop_grace{};  // as stop_grace_of() and request_grace_of()
   Limits limits;
   std::vector<std::string> post_start;  // argv, run beside a copy that was started; empty: none
   std::vector<std::string> pre_stop;    // argv, run before SIGTERM, within stop_grace
@@ -217,12 +222,37 @@ struct WorkloadSpec {
   std::string stop_signal{};  // such as "SIGQUIT"; empty: SIGTERM, or that of its image
   KillMode kill_mode = KillMode::ControlGroup;
   std::map<std::string, std::string> template_env{};  // variables, and a base/env_template.h each
-  std::string public_name{};   // on the status page; empty: it is not shown. Since 0.11
-  bool await_release = false;  // a successor waits for `on_release` after a failure too; since 0.12
+  std::string public_name{};  // on the status page; empty: it is not shown. Since 0.11
+  // As awaits_release(); since 0.12. Versions before 0.13 store false as unset.
+  std::optional<bool> await_release{};
   bool operator==(const WorkloadSpec&) const = default;
 };
 
 [[nodiscard]] const UpdateSpec& update_of(const WorkloadSpec& spec);
+
+// From SIGTERM to SIGKILL. An installed unit has its own time, and so may a container.
+[[nodiscard]] inline Duration stop_grace_of(const WorkloadSpec& spec) {
+  return spec.stop_grace.value_or(spec.image.empty() ? kDefaultStopGrace
+                                                     : kDefaultContainerStopGrace);
+}
+// For how long a stop waits for open requests. The default is short: a WebSocket never ends.
+[[nodiscard]] inline Duration request_grace_of(const WorkloadSpec& spec) {
+  return spec.stop_grace.value_or(kDefaultRequestGrace);
+}
+
+// From SIGTERM to SIGKILL for an active member that has failed. Its successor waits meanwhile.
+[[nodiscard]] inline Duration failover_grace_of(const WorkloadSpec& spec) {
+  return spec.stop_grace.value_or(kDefaultFailoverGrace);
+}
+
+// Whether a successor waits until `demote` and `onRelease` have succeeded on a node that is alive.
+// `version` is that of the state.
+[[nodiscard]] bool awaits_release(const WorkloadSpec& spec, std::uint32_t version);
+// The key of the hook that a successor waits for, for messages.
+[[nodiscard]] inline std::string release_hook_of(const WorkloadSpec& spec) {
+  if (!spec.group || spec.group->demote.empty()) return "onRelease";
+  return spec.on_release.empty() ? "demote" : "demote or onRelease";
+}
 
 // It is more than a list of external endpoints.
 [[nodiscard]] inline bool has_instances(const WorkloadSpec& spec) {
@@ -281,6 +311,8 @@ inline constexpr std::uint32_t kWorkloadInstancesMax = 1000;  // of one workload
 [[nodiscard]] Duration max_pause_of(const WorkloadSpec& spec);
 // The program with this file name runs others where a pause does not reach them, as `podman` does.
 [[nodiscard]] bool escapes_pause(std::string_view program);
+// Such a program, whose work even outlives it.
+[[nodiscard]] bool escapes_fencing(std::string_view program);
 // The first program that `command` runs, also through a shell or `env`, whose file name is
 // `wanted`. Empty: none. It does not read scripts.
 [[nodiscard]] std::string program_in(const std::vector<std::string>& command,

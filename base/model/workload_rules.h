@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/state_version.h"
 #include "base/time.h"
 #include "base/traffic.h"
 
@@ -107,16 +108,29 @@ struct ScaleSpec {
 enum class Overlap { Forbid, Allow, Replace };
 [[nodiscard]] std::string_view to_text(Overlap rule);  // "forbid", "allow", "replace"
 
+// Versions before 0.13 stored this for a file without job.retries.
+inline constexpr std::uint32_t kFormerRetries = 6;
+
 struct JobSpec {
   std::string schedule{};   // crontab(5); empty: the job runs once, when it is applied
   std::string time_zone{};  // empty: UTC
   Overlap overlap = Overlap::Forbid;
-  Duration starting_deadline{0};      // 0: none
-  Duration timeout{0};                // for a run including its retries; 0: none
-  std::uint32_t retries = 6;          // per node, for a job on every node
-  std::optional<Portion> parallel{};  // for a job on every node; nullopt: 10%
+  Duration starting_deadline{0};           // as starting_deadline_of()
+  Duration timeout{0};                     // for a run including its retries; 0: none
+  std::optional<std::uint32_t> retries{};  // as retries_of()
+  std::optional<Portion> parallel{};       // for a job on every node; nullopt: 10%
   bool operator==(const JobSpec&) const = default;
 };
+// Per node, for a job on every node. `version` is that of the state.
+[[nodiscard]] inline std::uint32_t retries_of(const JobSpec& job, std::uint32_t version) {
+  return job.retries.value_or(version < kRelease0_13 ? kFormerRetries : 0);
+}
+// How late a run may start; 0: however late. The default outlasts an election or a reboot, but does
+// not let a nightly job start at noon.
+[[nodiscard]] inline Duration starting_deadline_of(const JobSpec& job) {
+  const bool is_unset = job.starting_deadline == Duration{0} && !job.schedule.empty();
+  return is_unset ? std::chrono::hours(1) : job.starting_deadline;
+}
 
 enum class TaintEffect {
   NoSchedule,  // no new instances are placed on the node

@@ -104,7 +104,8 @@ MESSAGE(ActionAttempt, "action_attempt", field(1, "at_ms", &T::at));
 MESSAGE(StoredCheck,
         "stored_check",
         field(1, "order", &T::order, Required{}),
-        list(2, "attempts", &T::attempts, kTextsMax));
+        list(2, "attempts", &T::attempts, kTextsMax),
+        field(3, "has_passed", &T::has_passed));
 
 MESSAGE(CheckReport,
         "check_report",

@@ -109,7 +109,8 @@ MESSAGE(PutConfig,
         field(5, "like", &T::like),
         field(6, "canary", &T::canary, NameOrNone{}),
         field(7, "shown", &T::shown, kFile),
-        list(8, "secrets", &T::secrets, kTextsMax, Name{}));
+        list(8, "secrets", &T::secrets, kTextsMax, Name{}),
+        field(9, "keeps_files", &T::keeps_files));
 MESSAGE(DeleteConfig, "delete_config", field(1, "name", &T::name, Name{}));
 MESSAGE(SecretValue,
         "secret_value",

@@ -66,6 +66,12 @@ struct ZeroBased {
 struct DefaultsTo {  // a number that has this value if the field is absent
   std::uint32_t value;
 };
+// An optional number that earlier versions stored with their default filled in. That value stands
+// for "unset", and `stand_in` for that value.
+struct FormerDefault {
+  std::uint64_t value;
+  std::uint64_t stand_in;
+};
 struct Required {};  // a submessage that must be present, or the message is refused
 template <class T>
 struct RequiredUnless {  // like Required, but the submessage is omitted if this flag is set

@@ -172,7 +172,12 @@ MESSAGE(rpc::Assignment,
         field(19, "address", &T::address, Text{kHostBytesMax}),
         field(20, "stopped_serving_at_ms", &T::stopped_serving_at),
         field(21, "spec_digest", &T::spec_digest, Fixed{}),
-        field(22, "owes_release", &T::owes_release));
+        field(22, "owes_release", &T::owes_release),
+        field(23, "permit", &T::permit, ZeroBased{}),
+        field(24, "is_release_waived", &T::is_release_waived),
+        list(25, "image_builds", &T::image_builds, kImageBuildsMax),
+        field(26, "owes_demote", &T::owes_demote),
+        field(27, "broken_starts", &T::broken_starts));
 
 // An assignment as an agent stores it. The format version is passed in place of a key (kKey).
 struct StoredAssignment {};

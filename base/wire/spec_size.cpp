@@ -23,7 +23,10 @@ void add_size(const V& value, EncodedSize& size) {
     for (const auto& element : value) add_size(element, size);
   } else if constexpr (requires { protobuf::Message<V>::kFields; }) {
     protobuf::Message<V>::kFields.parts.each([&](const auto& part) {
-      if constexpr (requires { value.*part.member; }) add_size(value.*part.member, size);
+      // A member with a FormerDefault was a plain number too.
+      if constexpr (
+          requires { value.*part.member; } && !requires { part.rule.stand_in; })
+        add_size(value.*part.member, size);
     });
   }
 }

@@ -26,6 +26,7 @@ ENUMERATORS(NodeState, Alive, Failed, Left);
 ENUMERATORS(Phase, Pending, Starting, Running, Ready, Backoff, Done, Stopping, Stopped, Refused);
 ENUMERATORS(ConditionKind, StateDirectory, Interface, Clock, Starts);
 ENUMERATORS(Wanted, Run, Stop);
+ENUMERATORS(StartPermit, NotNeeded, Withheld, Given);
 ENUMERATORS(Maintenance, None, Cordoned, Draining);
 ENUMERATORS(Excluded, No, Outlier, Unreachable);
 ENUMERATORS(Standing, Standby, Promoting, Active, Demoting, Unfit);
@@ -174,7 +175,8 @@ MESSAGE(WorkloadRecord,
         field(16, "start_time", &T::start_time, Optional{}),
         list(17, "homes", &T::homes, 16 * kIndexHomesMax),
         field(18, "follows_pruned", &T::follows_pruned),
-        field(19, "failed_release", &T::failed_release));
+        field(19, "failed_release", &T::failed_release),
+        list(20, "image_builds", &T::image_builds, kTextsMax));
 
 MESSAGE(InstanceStatus,
         "instance_status",
@@ -204,7 +206,11 @@ MESSAGE(InstanceStatus,
         field(24, "excluded", &T::excluded, ZeroBased{}),
         field(25, "timed_out", &T::timed_out),
         field(26, "owes_release", &T::owes_release),
-        field(27, "release_failure", &T::release_failure, Text{kTextBytesMax}));
+        field(27, "release_failure", &T::release_failure, Text{kTextBytesMax}),
+        field(28, "asks_to_begin", &T::asks_to_begin),
+        field(29, "killed_at_ms", &T::killed_at),
+        field(30, "killed_after_ns", &T::killed_after),
+        field(31, "image", &T::image));
 
 ENUMERATORS(Promiser::State, Added, Asked, Leaving, Withheld);
 MESSAGE(Promiser,
@@ -259,7 +265,9 @@ MESSAGE(Placement,
         field(36, "unready_since_ms", &T::unready_since),
         field(37, "start_ms", &T::start_ms),
         field(38, "drained_from", &T::drained_from, NameOrNone{}),
-        field(39, "hands_over", &T::hands_over));
+        field(39, "hands_over", &T::hands_over),
+        field(40, "permit", &T::permit, ZeroBased{}),
+        field(41, "is_release_waived", &T::is_release_waived));
 
 struct Unplaceable {};
 MESSAGE(Unplaceable,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/ids.h"
+#include "base/model/image_build.h"
 #include "base/model/workload.h"
 #include "base/wire/fields.h"
 
@@ -10,6 +11,8 @@ namespace muster::protobuf {
 
 inline constexpr Range kThreshold{1, 1'000'000};
 inline constexpr Range kWeight{1, kWeightMax};
+inline constexpr FormerDefault kStopGrace{kFormerStopGrace.count(), kFormerStopGrace.count() + 1};
+inline constexpr FormerDefault kRetries{kFormerRetries, 0x8000'0000 + kFormerRetries};
 
 ENUMERATORS(ProbeKind, Http, Tcp, Exec, Grpc, Tls, Icmp, Dns, Unit, Process, File, Heartbeat);
 ENUMERATORS(Switch, Default, On, Off);
@@ -229,7 +232,7 @@ MESSAGE(JobSpec,
         field(3, "overlap", &T::overlap, ZeroBased{}),
         field(4, "starting_deadline_ns", &T::starting_deadline),
         field(5, "timeout_ns", &T::timeout),
-        field(6, "retries", &T::retries),
+        field(6, "retries", &T::retries, kRetries),
         field(7, "parallel", &T::parallel));
 MESSAGE(Toleration,
         "toleration",
@@ -262,7 +265,7 @@ MESSAGE(WorkloadSpec,
         field(13, "restart", &T::restart, Required{}),
         field(14, "liveness", &T::liveness),
         field(15, "readiness", &T::readiness),
-        field(16, "stop_grace_ns", &T::stop_grace),
+        field(16, "stop_grace_ns", &T::stop_grace, kStopGrace),
         field(17, "startup", &T::startup),
         field(18, "limits", &T::limits, Optional{}),
         list(19, "post_start", &T::post_start, kTextsMax, Text{kArgumentBytesMax}),
@@ -311,5 +314,16 @@ MESSAGE(WorkloadSpec,
         pairs(62, "template_env", &T::template_env),
         field(63, "public_name", &T::public_name, Text{kLabelBytesMax}),
         field(64, "await_release", &T::await_release));
+
+MESSAGE(ImageBuild,
+        "image_build",
+        field(1, "machine", &T::machine, Text{kHostBytesMax}),
+        field(2, "id", &T::id, Text{kHostBytesMax}),
+        field(3, "digest", &T::digest, Text{kHostBytesMax}),
+        field(4, "has_volumes", &T::has_volumes));
+MESSAGE(RevisionBuild,
+        "revision_build",
+        field(1, "revision", &T::revision),
+        field(2, "build", &T::build, Required{}));
 
 }  // namespace muster::protobuf

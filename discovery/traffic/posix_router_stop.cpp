@@ -14,7 +14,7 @@ namespace muster::discovery {
 namespace {
 
 Duration stop_grace_of(const ServiceSettings& terms) {
-  return terms.stop_grace == Duration{0} ? kDefaultStopGrace : terms.stop_grace;
+  return terms.stop_grace == Duration{0} ? kDefaultRequestGrace : terms.stop_grace;
 }
 
 // True if a connection on one of these local ports has bytes that its client has not received.
@@ -55,7 +55,7 @@ std::map<std::string, Duration> graces_of_backends(PosixHaproxy& haproxy, const 
 }  // namespace
 
 Duration longest_stop_grace(const ServiceList& list) {
-  Duration longest = kDefaultStopGrace;
+  Duration longest = kDefaultRequestGrace;
   for (const auto& [name, service] : list.services)
     longest = std::max(longest, stop_grace_of(service.terms));
   return longest;

@@ -81,7 +81,10 @@ Duration bound_of(const WorkloadSpec& spec, const Placement& placement,
   // An exclusive second instance would stop a program that is still recovering from its crash.
   if (starts && placement.exclusive && placement.was_ready && placement.status.pid != 0)
     bound = std::max(bound, kRecoveryAfterCrash);
-  return starts && spec.startup ? std::max(bound, longest_start(*spec.startup)) : bound;
+  if (!starts) return bound;
+  const Duration until_alive =
+      spec.readiness || spec.group ? Duration{0} : first_start_allowance(spec);
+  return std::max(bound, spec.startup ? longest_start(*spec.startup) : until_alive);
 }
 
 Duration least_bound_of_second(std::uint32_t failed) {

@@ -81,11 +81,11 @@ std::optional<KeepSchedule> CronScheduler::plan_for(const WorkloadRecord& record
   KeepSchedule keep{
       .workload = name, .revision = record.revision, .until = last, .next = passed.next};
   if (passed.count != 0) {
-    const WallTime too_late =
-        passed.latest + std::chrono::ceil<milliseconds>(spec.starting_deadline);
+    const Duration deadline = starting_deadline_of(spec);
+    const WallTime too_late = passed.latest + std::chrono::ceil<milliseconds>(deadline);
     // A restore time that lies far in the future came from a wrong clock.
     const bool may_have_run = passed.latest <= restored_at && restored_at <= at + kCorrection;
-    const bool late = may_have_run || (spec.starting_deadline != Duration{0} && at > too_late);
+    const bool late = may_have_run || at > too_late;
     const std::size_t most = spec.overlap == Overlap::Forbid ? 1 : kRunningMax;
     const bool busy =
         record.unmanaged || (spec.overlap != Overlap::Replace && job.running() >= most);
@@ -94,11 +94,10 @@ std::optional<KeepSchedule> CronScheduler::plan_for(const WorkloadRecord& record
     keep.missed = std::min(passed.count - (late ? 0 : 1), kMissedCountedMax);
     if (keep.missed != 0) {
       keep.missed_at = late ? passed.latest : passed.before_latest;
-      keep.why =
-          may_have_run ? kOutcomeLostInRestore
-          : late ? "its startingDeadline of " + duration_text(spec.starting_deadline) + " is over"
-          : busy ? why
-                 : "only the latest is made up";
+      keep.why = may_have_run ? kOutcomeLostInRestore
+                 : late       ? "its startingDeadline of " + duration_text(deadline) + " is over"
+                 : busy       ? why
+                              : "only the latest is made up";
     }
     if (late || !busy) {
       keep.until = passed.latest;
@@ -106,7 +105,7 @@ std::optional<KeepSchedule> CronScheduler::plan_for(const WorkloadRecord& record
       keep.until = std::max(last, keep.missed_at);
       keep.next = passed.latest;
       out.waits[name] = "its run for " + utc_text(passed.latest) + " is due, and " + why;
-      if (spec.starting_deadline != Duration{0}) out.wake_at(too_late + milliseconds(1));
+      out.wake_at(too_late + milliseconds(1));
     }
   }
   out.wake_at(passed.next);

@@ -13,8 +13,7 @@ namespace muster::failover {
 namespace {
 
 constexpr Portion kDefaultParallel{10, true};
-constexpr std::uint32_t kUnknownEndsMax = 2;         // unknown outcomes that do not use up a retry
-constexpr std::chrono::minutes kLostNodeTimeout{1};  // before a lost attempt is repeated
+constexpr std::chrono::minutes kLostNodeTimeout{1};  // before a lost attempt counts as failed
 
 // Returns 0 if no timeout runs. A release does not shorten the time of an earlier release's run,
 // and its own time does not count while that run's process ends.
@@ -40,11 +39,14 @@ void JobPlanner::run_job(const WorkloadRecord& record) {
   for (const Placement* placement : Placements(draft_.occupancy().instances_of(name))) {
     if (placement->wanted == Wanted::Stop) continue;
     const JobRun* run = job.find(placement->run);
-    if (run == nullptr || run->state != RunState::Running) {
-      draft_.stop(*placement, placement->run == 0 ? "it is a job now" : "its run is over");
-    } else {
-      const bool anywhere = !run->tasks.empty() && run->tasks.front().node.empty();
+    const bool anywhere = run != nullptr && !run->tasks.empty() && run->tasks.front().node.empty();
+    if (anywhere || (run != nullptr &&
+                     std::ranges::binary_search(run->tasks, placement->node, {}, &RunTask::node))) {
       attempts[run->number][anywhere ? "" : placement->node] = placement;
+    } else if (run != nullptr && may_finish(record, *run, *placement)) {
+      if (!placement->lost) finishing_.push_back(placement);
+    } else {
+      draft_.stop(*placement, placement->run == 0 ? "it is a job now" : "its run is over");
     }
   }
   const JobRun* awaited = nullptr;
@@ -77,6 +79,31 @@ void JobPlanner::run_job(const WorkloadRecord& record) {
   if (!draft_.is_stuck() && !still) draft_.placeable(name);
 }
 
+// Whether an attempt that was given up while its node was out of reach is left to finish. Nothing
+// repeats its work, so stopping it would leave that half done.
+bool JobPlanner::may_finish(const WorkloadRecord& record, const JobRun& run,
+                            const Placement& attempt) {
+  const auto node = draft_.state().nodes.find(attempt.node);
+  if (run.state == RunState::Replaced || done(attempt) || attempt.exclusive ||
+      attempt.status.phase == Phase::Stopped || node == draft_.state().nodes.end())
+    return false;
+  const JobSpec& spec = *record.spec.job;
+  const bool is_followed =
+      std::ranges::any_of(draft_.state().jobs.at(record.spec.name).runs, [&](const JobRun& later) {
+        return later.number > run.number && later.state == RunState::Running;
+      });
+  if (is_followed && spec.overlap != Overlap::Allow &&
+      (attempt.lost || spec.overlap == Overlap::Replace))
+    return false;
+  WallTime until = WallTime::max();
+  if (spec.timeout != Duration{0}) until = draft_.since(run.began) + in_ms(spec.timeout);
+  if (node->second.maintenance == Maintenance::Draining)
+    until = std::min(until, node->second.drain_by);
+  if (until != WallTime::max()) draft_.replan_at(until);
+  draft_.keep_on_agenda();
+  return draft_.now() < until;
+}
+
 bool JobPlanner::has_another_node(const WorkloadRecord& record, const RunTask& task,
                                   const Placement& attempt) const {
   if (!task.node.empty() || task.failed_on.size() >= kFailedOnMax ||
@@ -86,11 +113,12 @@ bool JobPlanner::has_another_node(const WorkloadRecord& record, const RunTask& t
   return !other.node.empty() && !other.last_resort;
 }
 
-// Whether the job waits for the failed node before it repeats the lost attempt. The attempt may
-// still be running there, and be further along than a new attempt.
+// Whether the job waits for the failed node, on which the lost attempt may still be running.
 bool JobPlanner::waits_for_node(const WorkloadRecord& record, const Placement& lost) {
   const auto node = draft_.state().nodes.find(lost.node);
-  if (node == draft_.state().nodes.end() || node->second.state != NodeState::Failed) return false;
+  if (lost.permit == StartPermit::Withheld || node == draft_.state().nodes.end() ||
+      node->second.state != NodeState::Failed)
+    return false;
   const WallTime until = draft_.since(node->second.since) + kLostNodeTimeout;
   if (draft_.now() >= until) return false;
   draft_.replan_at(until);
@@ -108,7 +136,7 @@ bool JobPlanner::is_next_run_due(const WorkloadRecord& record, const JobRun& run
 }
 
 std::string JobPlanner::why_too_late(const WorkloadRecord& record, const JobRun& run) {
-  const Duration deadline = record.spec.job->starting_deadline;
+  const Duration deadline = starting_deadline_of(*record.spec.job);
   if (deadline == Duration{0} || draft_.context().clock_doubted) return "";
   const WallTime until = run.scheduled + in_ms(deadline);
   draft_.replan_at(until + std::chrono::milliseconds(1));
@@ -137,48 +165,51 @@ std::optional<TaskResult> JobPlanner::result_of(const WorkloadRecord& record, co
   const auto make_result = [&](TaskEnd end, std::string why) {
     return TaskResult{task.node, placement.instance, end, std::move(why)};
   };
-  const bool unknown = done(placement) && placement.status.why == kUnwatched;
-  if (succeeded(placement) && !unknown) return make_result(TaskEnd::Succeeded, "");
+  if (succeeded(placement)) return make_result(TaskEnd::Succeeded, "");
   if (placement.unconfirmed && (done(placement) || gone || draft_.nodes().has_lost(placement))) {
     return make_result(TaskEnd::Abandoned,
                        instance_text(placement) + ": " +
                            (done(placement) ? placement.status.why : kOutcomeLostInRestore));
   }
-  if (cannot_start(placement.status) && has_another_node(record, task, placement))
+  const bool is_lost = draft_.nodes().has_lost(placement) && !done(placement);
+  if (cannot_start(placement.status) && !is_lost && has_another_node(record, task, placement))
     return make_result(TaskEnd::Moved, instance_text(placement) + ": " + placement.status.why);
-  if (is_failing(placement) && !unknown) {
+  // Only systemd restarts an attempt. Any other one in back-off has not begun, and is tried again.
+  const bool is_tried_again = placement.status.phase == Phase::Backoff &&
+                              !placement.status.cannot_start && record.spec.unit.empty();
+  if (is_failing(placement) && !is_tried_again) {
     const std::string words = placement.status.failures ? placement.status.failures->summary() : "";
     return make_result(TaskEnd::Failed, instance_text(placement) + ": " + placement.status.why +
                                             (words.empty() ? "" : ": " + words));
   }
-  std::string why;
-  if (unknown) {
-    why = kUnwatched;
-  } else if (draft_.nodes().has_lost(placement) ||
-             (gone && placement.status.phase == Phase::Pending)) {
-    if (waits_for_node(record, placement)) return std::nullopt;
-    why = "is lost with its node";
-  } else if (draft_.nodes().displaced.contains(placement.instance)) {
-    why = "was ended, for " + draft_.nodes().displaced.at(placement.instance);
-  } else if (!gone && found->second.maintenance == Maintenance::Draining) {
-    draft_.replan_at(found->second.drain_by);  // the attempt may finish until then
-    if (draft_.now() >= found->second.drain_by && !draft_.context().clock_doubted)
-      why = "was ended at the deadline of a drain";
-  }
+  const bool is_away = is_lost || (gone && placement.status.phase == Phase::Pending);
+  if (is_away && waits_for_node(record, placement)) return std::nullopt;
+  std::string why = is_away ? "is lost with its node" : why_ended(placement);
   if (why.empty()) return std::nullopt;
   why = instance_text(placement) + " " + why;
-  if (!task.node.empty() && !unknown) return make_result(TaskEnd::Abandoned, std::move(why));
-  // Repeats are limited, because the job itself may take its node down or restart its agent.
-  if ((unknown || placement.lost) && task.losses >= kUnknownEndsMax)
-    return make_result(TaskEnd::Abandoned, why + ", for the third time");
-  if (unknown && draft_.state().version < kRelease0_10 &&
-      task.failed_on.size() >= std::min<std::size_t>(task.failures + kUnknownEndsMax, kFailedOnMax))
-    return make_result(TaskEnd::Failed, why + ", again and again");
+  // An older master repeats a task that is Lost without a limit.
+  TaskEnd end =
+      is_away && draft_.context().version >= kRelease0_13 ? TaskEnd::Lost : TaskEnd::Failed;
+  if (!task.node.empty()) return make_result(end == TaskEnd::Lost ? end : TaskEnd::Abandoned, why);
+  if (placement.permit == StartPermit::Withheld) end = TaskEnd::Moved;
   std::string held = holds_.why_not_replaced(record, placement);
-  const bool by_order = !unknown && !gone && draft_.context().version >= kRelease0_10;
-  if (held.empty()) return make_result(by_order ? TaskEnd::Moved : TaskEnd::Lost, std::move(why));
+  if (held.empty()) return make_result(end, std::move(why));
   draft_.wait(record, std::move(held));
   return std::nullopt;
+}
+
+// Returns why an attempt on a node that is alive must end now; empty if it may go on.
+std::string JobPlanner::why_ended(const Placement& attempt) {
+  if (draft_.nodes().displaced.contains(attempt.instance))
+    return "was ended, for " + draft_.nodes().displaced.at(attempt.instance);
+  const auto found = draft_.state().nodes.find(attempt.node);
+  if (found == draft_.state().nodes.end()) return "";
+  const NodeRecord& node = found->second;
+  if (node.state != NodeState::Alive || node.cut_off || node.maintenance != Maintenance::Draining)
+    return "";
+  draft_.replan_at(node.drain_by);  // the attempt may finish until then
+  if (draft_.now() < node.drain_by || draft_.context().clock_doubted) return "";
+  return "was ended at the deadline of a drain";
 }
 
 // Returns true if the run has changed. Further steps then wait for the next plan.
@@ -226,7 +257,9 @@ void JobPlanner::attempt(const WorkloadRecord& record, const JobRun& run,
   if (std::string why = holds_.why_not_yet(record); !why.empty())
     return draft_.wait(record, std::move(why));
   std::set<NodeName> ending;  // nodes whose replaced or timed-out attempts must exit first
-  for (const Placement* placement : draft_.instances_of(record).stopping) {
+  Placements earlier = draft_.instances_of(record).stopping;
+  earlier.append_range(finishing_);
+  for (const Placement* placement : earlier) {
     if (!done(*placement) && spec.job->overlap != Overlap::Allow) ending.insert(placement->node);
   }
   const std::size_t most =

@@ -27,11 +27,15 @@ class JobPlanner {
   [[nodiscard]] bool has_another_node(const WorkloadRecord& record, const RunTask& task,
                                       const Placement& attempt) const;
   [[nodiscard]] bool waits_for_node(const WorkloadRecord& record, const Placement& lost);
+  [[nodiscard]] std::string why_ended(const Placement& attempt);
+  [[nodiscard]] bool may_finish(const WorkloadRecord& record, const JobRun& run,
+                                const Placement& attempt);
   void attempt(const WorkloadRecord& record, const JobRun& run, const Attempts& attempts);
 
   PlanDraft& draft_;
   PlacementHolds& holds_;
   Placer& placer_;
+  Placements finishing_;  // within reach again, and left to finish: see may_finish()
 };
 
 }  // namespace muster::failover

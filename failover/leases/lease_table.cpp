@@ -154,7 +154,8 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Requester& 
   const bool is_new = !ask.held && ask.paused_token != placement.token;
   if (const Placement* former =
           is_new ? release_awaited(state, placement.workload, placement.node) : nullptr)
-    return {ask.instance, "onRelease has not succeeded on " + former->node};
+    return {ask.instance, release_hook_of(state.workloads.at(placement.workload).spec) +
+                              " has not succeeded on " + former->node};
   FailsafeGate::Verdict gate;
   if (is_new || grant.unproven || grant.instance == 0) {
     gate = failsafe_.check(state, placement, ask, now);

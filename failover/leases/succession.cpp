@@ -169,7 +169,8 @@ std::optional<Succession> await_former_holder(const WorkloadRecord& record,
     return one->node == back.node && one->wanted == Wanted::Run;
   });
   if (back.is_required)
-    return Succession{{}, "it waits until onRelease has succeeded on " + back.node};
+    return Succession{
+        {}, "it waits until " + release_hook_of(record.spec) + " has succeeded on " + back.node};
   if (former == instances.end()) return std::nullopt;
   const std::string why = instance_text(**former) + " is made active again when it is ready";
   if ((*former)->status.standing == Standing::Demoting) return Succession{{}, why};
@@ -191,7 +192,7 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
   const std::string trouble = active == nullptr ? "" : trouble_of(state, *active);
   if (back.is_required && active != nullptr && active->node != back.node &&
       active->status.standing == Standing::Standby && best != nullptr)
-    return {Activate{best->instance, "onRelease has failed there"}, ""};
+    return {Activate{best->instance, release_hook_of(record.spec) + " has failed there"}, ""};
   if (active == nullptr && !back.node.empty() && (best == nullptr || best->node != back.node)) {
     if (auto wait = await_former_holder(record, instances, back, at)) return std::move(*wait);
   }

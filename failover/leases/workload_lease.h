@@ -113,6 +113,7 @@ class WorkloadLease {
   // Call this with true if processes under the lease do not exit when they are stopped. Nothing
   // renews the lease then. It expires as if the node were cut off, and is released only after that.
   void let_lapse(bool lapses) { lapses_ = lapses; }
+  [[nodiscard]] bool lapses() const { return lapses_; }
 
   // --- without a coordinator ---
   // All other instances have promised not to take over, in answer to the request sent at `sent_at`.

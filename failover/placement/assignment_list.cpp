@@ -25,7 +25,8 @@ constexpr std::uint64_t kUnpackedBytesMax = 2 * kExpandedAssignmentBytesMax;
 EncodedSize item_size(const rpc::Assignment& item) {
   EncodedSize size = encoded_size(item.spec);
   size += encoded_size(item.pins);
-  size += {kItemBytes / 2, 1 + item.members.size() + 2 * item.peers.size()};
+  size +=
+      {kItemBytes / 2, 1 + item.members.size() + 2 * item.peers.size() + item.image_builds.size()};
   for (const rpc::LeasePeer& peer : item.peers) size.text_bytes += peer.gossip.host.size();
   for (const std::string& host : item.members) size.text_bytes += host.size();
   return size;

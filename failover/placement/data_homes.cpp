@@ -40,7 +40,7 @@ bool takes_successor(const NodeRecord& node) {
 
 DataHomes::DataHomes(const PlanDraft& draft, const WorkloadRecord& record)
     : draft_(draft), record_(record), placed_(draft.occupancy().instances_of(record.spec.name)) {
-  if (!keeps_data(record.spec) || record.spec.job || record.spec.on_every_node) return;
+  if (!keeps_data(record) || record.spec.job || record.spec.on_every_node) return;
   find_homes();
   find_vacancies();
 }
@@ -102,7 +102,7 @@ DataHomes::Vacancy DataHomes::vacancy_of(std::uint32_t index) const {
   Vacancy vacancy{index};
   if (const std::vector<NodeName>& homes = homes_of(index); !homes.empty())
     vacancy.home = homes.front();
-  if (!is_replaced_at_home(record_.spec)) return vacancy;
+  if (!is_replaced_at_home(record_)) return vacancy;
   const Placement* leaving = nullptr;
   for (auto [next, end] = by_index_.equal_range(index); next != end; ++next) {
     const Placement* one = next->second;
@@ -169,7 +169,7 @@ std::vector<DataHomes::Vacancy> DataHomes::vacancies_for(const Placement* replac
 void DataHomes::restrict(const Placement* replaces, PlacementRequest& request) const {
   const std::vector<Vacancy> wanted = vacancies_for(replaces);
   request.only_at_home =
-      is_replaced_at_home(record_.spec) && std::ranges::all_of(wanted, &Vacancy::is_bound);
+      is_replaced_at_home(record_) && std::ranges::all_of(wanted, &Vacancy::is_bound);
   if (record_.replicas() > 1) {
     for (const auto& [index, nodes] : homes_) {
       for (const NodeName& node : nodes) {
@@ -219,7 +219,7 @@ void DataHomes::complete(const Placement* replaces, PlaceInstance& command) cons
                      std::ranges::count(homes_of(one.index), command.node) == 0);
   });
   command.index = chosen.index;
-  if (!chosen.home.empty() && chosen.home != command.node && is_replaced_at_home(record_.spec))
+  if (!chosen.home.empty() && chosen.home != command.node && is_replaced_at_home(record_))
     command.reason += "; it starts without the data that it has on " + chosen.home;
 }
 
@@ -229,7 +229,7 @@ bool DataHomes::is_bound(const Placement& placement) const {
 }
 
 bool DataHomes::needs(const NodeName& node) const {
-  return is_replaced_at_home(record_.spec) && !fails_over(record_.spec) &&
+  return is_replaced_at_home(record_) && !fails_over(record_.spec) &&
          std::ranges::any_of(homes_,
                              [&](const auto& home) { return home.second.front() == node; }) &&
          is_awaited(node, nullptr);
@@ -247,7 +247,7 @@ std::string DataHomes::why_nowhere_else() const {
   for (const Vacancy& one : vacancies_) {
     if (one.is_bound) nodes.insert(one.home);
   }
-  if (vacancies_.empty() && is_replaced_at_home(record_.spec)) {
+  if (vacancies_.empty() && is_replaced_at_home(record_)) {
     for (const Placement* one : placed_) {
       if (one->revision != record_.revision && stays(*one)) nodes.insert(one->node);
     }

@@ -29,7 +29,7 @@ std::optional<std::uint32_t> next_index(const WorkloadRecord& record, const Plac
   }
   if (next.is_second && inherited) return inherited;
   // An instance that overlaps an old one gets the index whose data is on its node.
-  for (const Placement* one : keeps_data(record.spec) ? placed : Placements()) {
+  for (const Placement* one : keeps_data(record) ? placed : Placements()) {
     if (one->node == next.node && stays(*one) &&
         holders[one->index.value_or(0)] == Holder::OtherRevision)
       return one->index;

@@ -265,7 +265,7 @@ Placer::Step Placer::add_instance(const WorkloadRecord& record, const Placement*
   for (const Placement* placement : instances.old) {
     if (open && placement->revision != record.roll.stable) first.insert(placement->instance);
   }
-  const bool may = rolls && update_of(record.spec).make_room;
+  const bool may = rolls && (update_of(record.spec).make_room || is_replaced_at_home(record));
   // One instance is down already, or will be. A second one could cost the others their quorum.
   const bool is_short = may && !DataHomes(draft_, record).absent_home().empty();
   for (Placements old = may ? instances.old : Placements(); !old.empty();) {
@@ -379,7 +379,7 @@ bool Placer::stays_called_back(const WorkloadRecord& record, const Placements& b
   const bool is_emptied = node.vacates() && (node.leaves() || draft_.now() >= node.drain_by);
   if (!is_emptied && ever_fits(node, record.spec) &&
       start_failure(record, record.revision, node) == nullptr)
-    draft_.return_to({back.node, "onRelease has failed there"});
+    draft_.return_to({back.node, release_hook_of(record.spec) + " has failed there"});
   return false;
 }
 

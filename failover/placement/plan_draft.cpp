@@ -57,7 +57,7 @@ void PlanDraft::complete(PlaceInstance& place) {
   // next_index() reads all instances, which would be quadratic in a large deployment.
   const Placements& placed = occupancy_.instances_of(place.workload);
   const bool appends = !place.index && place.replaces == 0 && &record == current_ &&
-                       !keeps_data(record.spec) && placed.size() < record.replicas();
+                       !keeps_data(record) && placed.size() < record.replicas();
   if (!place.index) {
     place.index = appends && has_no_gap_ ? static_cast<std::uint32_t>(placed.size())
                                          : next_index(record, placed, place);

@@ -299,7 +299,7 @@ bool RolloutJudge::judge_members(const WorkloadRecord& record, const Placements&
       failed == fresh.size() && old.size() == 1 && old.front()->status.standing == Standing::Active;
   // A second new member would need the node of the active one.
   const bool has_no_second_try =
-      at_its_end && is_replaced_at_home(record.spec) && failed + 1 >= limits_.budget().wanted;
+      at_its_end && is_replaced_at_home(record) && failed + 1 >= limits_.budget().wanted;
   if (failed < std::min(limits_.budget().wanted, 2U) && !has_no_second_try) return false;
   // A rollback continues as long as it can: until only the active instance is left to replace.
   if (record.roll.rollback_to != 0 && !at_its_end) return false;

@@ -252,7 +252,7 @@ const Placement* SurgePlanner::next_to_retire(const WorkloadRecord& record) {
         !old.on_refusing_node && has_no_new(tally.instances) && is_blocked(draft_, holds_, record);
     if (retirement_of(tally, old) == Retirement::Keep) continue;
     // Its successor could start neither on its node nor anywhere else.
-    if (is_ready(*placement) && is_replaced_at_home(record.spec) &&
+    if (is_ready(*placement) && is_replaced_at_home(record) &&
         !ever_fits(draft_.state().nodes.at(placement->node), record.spec) &&
         DataHomes(draft_, record).needs(placement->node))
       continue;

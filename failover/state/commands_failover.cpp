@@ -35,7 +35,7 @@ Result<std::string> activate_member(Applying& applying, InstanceId instance,
         other.active = false;
         other.hands_over = is_planned_move(state, other);
       });
-  chosen.hands_over = false;
+  chosen.hands_over = chosen.is_release_waived = false;
   chosen.active = true;
   chosen.token = state.next_token++;
   if (chosen.promisers) {  // Promises were withheld only from its previous token.
@@ -60,7 +60,9 @@ bool is_planned_move(const ClusterState& state, const Placement& holder) {
   // A wrong hook must not call off the rollout that corrects it.
   return (holder.exclusive || holder.status.standing == Standing::Active) &&
          link_condition(node->second, spec) == nullptr &&
-         spec.on_release == record->second.spec.on_release;
+         spec.on_release == record->second.spec.on_release &&
+         (state.version < kRelease0_13 || !spec.group || !record->second.spec.group ||
+          spec.group->demote == record->second.spec.group->demote);
 }
 
 void note_release(Applying& applying, InstanceId instance, const InstanceStatus& before) {
@@ -69,10 +71,21 @@ void note_release(Applying& applying, InstanceId instance, const InstanceStatus&
   if (!before.owes_release &&
       before.release_failure == known.placements.at(instance).status.release_failure)
     return;
+  // After a promotion that has failed there may be nothing to undo, and the group needs a holder.
+  if (const Placement& one = known.placements.at(instance);
+      one.status.standing == Standing::Unfit && known.workloads.contains(one.workload)) {
+    waive_releases(state, std::string(one.workload),
+                   [&](const Placement& other) { return other.instance == instance; });
+  }
   const Placement holder = known.placements.at(instance);
   const std::string& failure = holder.status.release_failure;
-  const bool has_failed = !failure.empty() && before.release_failure.empty();
   const auto record = known.workloads.find(holder.workload);
+  // A late onRelease that calls a cloud's API always fails, and the successor has the address.
+  const bool is_expected = holder.is_release_waived && record != known.workloads.end() &&
+                           !record->second.spec.on_release.empty();
+  const bool has_failed = !failure.empty() && before.release_failure.empty() && !is_expected;
+  if (holder.is_release_waived && !holder.status.owes_release)
+    state.placements[instance].is_release_waived = false;
   if (record == known.workloads.end()) {
     if (has_failed) applying.events().announce("on-release-failed", holder, {{"reason", failure}});
     return;
@@ -87,7 +100,8 @@ void note_release(Applying& applying, InstanceId instance, const InstanceStatus&
   }
   // A successor that has begun, because this node was out of reach, goes on.
   std::vector<InstanceId> waiting;
-  bool called_off = holder.hands_over || record->second.spec.await_release;
+  bool called_off = !holder.is_release_waived &&
+                    (holder.hands_over || awaits_release(record->second.spec, known.version));
   for (const Placement* one : placements_of(known, holder.workload)) {
     if (!one->leased() || one->wanted == Wanted::Stop || one->node == holder.node) continue;
     waiting.push_back(one->instance);
@@ -103,6 +117,19 @@ void note_release(Applying& applying, InstanceId instance, const InstanceStatus&
     if (state.placements[id].exclusive)
       CHECK(applying(StopInstance{id, "onRelease has failed on " + holder.node}).has_value());
   }
+}
+
+void waive_releases(ClusterState& state, const std::string& workload,
+                    const std::function<bool(const Placement&)>& is_meant) {
+  if (state.version < kRelease0_13 ||
+      std::as_const(state).workloads.at(workload).spec.await_release == true)
+    return;
+  edit_placements(
+      state, placements_of(state, workload),
+      [&](const Placement& one) {
+        return one.status.owes_release && !one.is_release_waived && is_meant(one);
+      },
+      [](Placement& one) { one.is_release_waived = true; });
 }
 
 void add_setback(const Applying& applying, Setbacks& setbacks, Setback setback) {
@@ -204,7 +231,8 @@ Applying::Said Applying::operator()(const SwitchOver& c) {
           return one->active && one->status.standing == Standing::Active;
         });
     if (!back.node.empty() && back.node != c.node && (back.is_required || !is_back))
-      return refuse("onRelease has failed on " + back.node + ", which is not active again yet");
+      return refuse(release_hook_of(spec) + " has failed on " + back.node +
+                    ", which is not active again yet");
     const InstanceId chosen = id;
     if (record->second.failed_release)
       state_.workloads[c.workload].failed_release->called_off = false;
@@ -328,6 +356,10 @@ Applying::Said Applying::operator()(const Acknowledge& c) {
           .size() +
       (node ? std::exchange(state_.nodes[c.node].lost_work, {}).size()
             : std::exchange(state_.workloads[c.workload].failed_release, {}).has_value());
+  if (!node) {
+    waive_releases(state_, c.workload,
+                   [](const Placement& one) { return !one.status.release_failure.empty(); });
+  }
   const std::string& name = node ? c.node : c.workload;
   if (count == 0) return unchanged(name + " has nothing to acknowledge");
   return events_.announce(node ? "acknowledged.node" : "acknowledged.workload",

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <string>
 
 #include "base/model/cluster_state.h"
 #include "failover/state/applying.h"
@@ -24,6 +26,10 @@ void end_earlier_failsafe(ClusterState& state, InstanceId instance, std::uint64_
 
 // Whether the holder of a lease is well, so that a move can be called off if its onRelease fails.
 [[nodiscard]] bool is_planned_move(const ClusterState& state, const Placement& holder);
+// Sets Placement::is_release_waived for those that owe a release, unless the workload insists on
+// it with `awaitRelease: true`. Pre: the workload exists.
+void waive_releases(ClusterState& state, const std::string& workload,
+                    const std::function<bool(const Placement&)>& is_meant);
 // Call after a report has replaced the status `before`. Keeps WorkloadRecord::failed_release, and
 // calls the move off.
 void note_release(Applying& applying, InstanceId instance, const InstanceStatus& before);

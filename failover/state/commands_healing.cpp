@@ -36,7 +36,7 @@ bool remember_readiness(ClusterState& state, const Placement& placement, WallTim
   const bool counts = counts_as_ready(spec, placement, at);
   // The successor needs the data of an instance that is stopped, however briefly that was ready.
   const bool is_0_12 = state.version >= kRelease0_12;
-  const bool has_data = keeps_data(spec) || (is_0_12 && keeps_data(record.spec));
+  const bool has_data = keeps_data(spec) || (is_0_12 && keeps_data(record));
   const bool leaves_data = is_0_12 && placement.wanted == Wanted::Stop && !placement.lost &&
                            has_data &&
                            (placement.was_ready || placement.status.phase == Phase::Ready);

@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"
@@ -124,18 +125,29 @@ void end_task(Applying& applying, const WorkloadSpec& spec, JobRun& run, const T
       std::lower_bound(run.tasks.begin(), run.tasks.end(), result.node,
                        [](const RunTask& one, const NodeName& node) { return one.node < node; });
   if (task == run.tasks.end() || task->node != result.node) return;
+  const bool counts_losses = state.version >= kRelease0_13;
+  const bool has_failed =
+      result.end == TaskEnd::Failed || (result.end == TaskEnd::Lost && counts_losses);
+  // A task for one node cannot go on without it.
+  const bool last = result.end == TaskEnd::Abandoned ||
+                    (has_failed && (task->failures >= retries_of(*spec.job, state.version) ||
+                                    (result.end == TaskEnd::Lost && !task->node.empty())));
   if (result.instance != 0) {
     Placement* placement = state.placements.edit(result.instance);
     if (placement == nullptr || placement->run != run.number || placement->wanted == Wanted::Stop)
       return;
-    placement->wanted = Wanted::Stop;
+    // It has got its permit since this was planned.
+    if (result.end == TaskEnd::Moved && placement->permit == StartPermit::Given &&
+        !cannot_start(placement->status))
+      return;
+    // A lost attempt that has begun, and that nothing repeats, may still finish its work.
+    if (result.end != TaskEnd::Lost || !last || placement->status.pid == 0)
+      placement->wanted = Wanted::Stop;
     ++run.attempts;
     run.instance = result.instance;
     task->failed_on.push_back(placement->node);
     if (task->failed_on.size() > kFailedOnMax) task->failed_on.erase(task->failed_on.begin());
   }
-  const bool last = result.end == TaskEnd::Abandoned ||
-                    (result.end == TaskEnd::Failed && task->failures >= spec.job->retries);
   if (task->node.empty()) {
     run.why = result.why;
   } else if ((last || result.end == TaskEnd::Skipped) && !result.why.empty() &&
@@ -144,10 +156,11 @@ void end_task(Applying& applying, const WorkloadSpec& spec, JobRun& run, const T
     if (run.why.size() >= kRunReasonBytesMax) run.why += "; perhaps more";
   }
   if (result.end == TaskEnd::Moved) return;
-  if (result.end == TaskEnd::Lost && applying.keeps_conditions()) ++task->losses;
-  if (result.end == TaskEnd::Lost)
+  if (result.end == TaskEnd::Lost && !last) {
+    if (applying.keeps_conditions()) ++(counts_losses ? task->failures : task->losses);
     return add_setback(applying, state.workloads[spec.name].setbacks,
                        {.what = "repeated: " + result.why});
+  }
   if (result.end == TaskEnd::Failed && !last) {
     task->not_before =
         applying.at() + std::min<std::chrono::seconds>(
@@ -190,6 +203,42 @@ void update_job_record(Applying& applying, const WorkloadSpec& before, const Wor
     replace_runs(applying, spec.name, newest->number, Replaces::All);
     prune_runs(job);
   }
+}
+
+void permit_start(Placement& placement) {
+  const InstanceStatus& status = placement.status;
+  if (placement.permit == StartPermit::Withheld && placement.wanted == Wanted::Run &&
+      (status.asks_to_begin || status.pid != 0))
+    placement.permit = StartPermit::Given;
+}
+
+void count_attempt(Applying& applying, InstanceId instance, const std::string& why) {
+  ClusterState& state = applying.state();
+  const ClusterState& known = state;
+  if (const Placement& one = known.placements.at(instance);
+      known.version < kRelease0_13 || one.run == 0 || one.wanted == Wanted::Stop ||
+      one.permit == StartPermit::Withheld || !known.jobs.contains(one.workload))
+    return;
+  const Placement attempt = known.placements.at(instance);
+  const WorkloadSpec spec = known.workloads.at(attempt.workload).spec;
+  JobRecord& job = state.jobs[attempt.workload];
+  const auto run = std::ranges::find(job.runs, attempt.run, &JobRun::number);
+  if (run == job.runs.end()) return;
+  const bool has_succeeded = attempt.status.phase == Phase::Done && !attempt.status.failed;
+  if (is_running(*run)) {
+    const NodeName node = spec.on_every_node ? attempt.node : "";
+    if (has_succeeded) return end_task(applying, spec, *run, {node, instance, TaskEnd::Succeeded});
+    return end_task(applying, spec, *run,
+                    {node, instance, TaskEnd::Failed, about(attempt) + " was ended: " + why});
+  }
+  // The run has failed only because this attempt was out of reach.
+  if (!has_succeeded || run->state != RunState::Failed || run->failed != 1) return;
+  run->failed = 0;
+  ++run->succeeded;
+  run->why.clear();
+  job.last_success = applying.at();
+  end_run(applying, spec.name, *run, RunState::Succeeded);
+  prune_runs(job);
 }
 
 void note_attempt_gone(ClusterState& state, const std::string& name, WallTime at) {
@@ -296,8 +345,14 @@ Applying::Said Applying::operator()(const SteerJob& c) {
   if (suspends && spec.job->schedule.empty())
     return fail(Code::Conflict, c.workload + " has no schedule");
   const char* kind = suspends ? "job-suspended" : "job-resumed";
-  if (std::exchange(job->suspended, suspends) != suspends)
+  if (std::exchange(job->suspended, suspends) != suspends) {
     events_.add(kind, {"workload", c.workload});
+    // Nobody has asked for the times that have passed meanwhile.
+    if (!suspends && state_.version >= kRelease0_13) {
+      job->last = std::max(job->last, at_);
+      job->next = {};
+    }
+  }
   return unchanged(EventWriter::answer(kind, {"workload", c.workload}));
 }
 

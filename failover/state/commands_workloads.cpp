@@ -5,6 +5,7 @@
 #include "base/model/instance_index.h"
 #include "base/model/restart_escalation.h"
 #include "base/problem.h"
+#include "base/quantity.h"
 #include "base/wire/spec_size.h"
 #include "failover/state/applying.h"
 #include "failover/state/check_relations.h"
@@ -47,7 +48,7 @@ void note_active(const ClusterState& state, Placement& member, WallTime at) {
     member.rollout_health = RolloutHealth::Lapsed;
 }
 
-// Keeps WorkloadRecord::holder_unknown and FailedRelease::called_off.
+// Keeps WorkloadRecord::holder_unknown, FailedRelease::called_off and Placement::is_release_waived.
 void note_holder(ClusterState& state, const Placement& copy) {
   const InstanceStatus& status = copy.status;
   const bool holds = copy.exclusive ? copy.wanted == Wanted::Run && status.pid != 0
@@ -59,6 +60,9 @@ void note_holder(ClusterState& state, const Placement& copy) {
   const bool has_moved = failed && failed->called_off && failed->node != copy.node;
   if (record->second.holder_unknown) state.workloads[copy.workload].holder_unknown = false;
   if (has_moved) state.workloads[copy.workload].failed_release->called_off = false;
+  if (copy.is_release_waived) state.placements[copy.instance].is_release_waived = false;
+  waive_releases(state, copy.workload,
+                 [node = copy.node](const Placement& other) { return other.node != node; });
 }
 
 std::string unless_unmanaged(const WorkloadRecord& record) {
@@ -111,6 +115,13 @@ void note_start(ClusterState& state, const Placement& copy, WallTime at) {
   std::vector<StartFailure>& failures = state.workloads[copy.workload].start_failures;
   std::erase_if(failures, is_here);
   if (failed) add_start_failure(failures, {copy.node, copy.revision, at, copy.status.why});
+}
+
+void note_kill(EventWriter& events, const Placement& placement, const InstanceStatus& before) {
+  const InstanceStatus& status = placement.status;
+  if (status.killed_at <= before.killed_at) return;
+  events.add_status("instance-killed", placement, status.killed_at,
+                    {{"timeout", duration_text(status.killed_after)}});
 }
 
 // Where the copy before was given up, the new one knows, too. One that was given up is moved by
@@ -221,7 +232,7 @@ Applying::Said Applying::operator()(const StopWorkload& c) {
   if (record == state_.workloads.end()) return no_workload(c.name);
   if (Status ok = c.keep ? check_releasable(state_, record->second) : Status(); !ok)
     return tl::unexpected(ok.error());
-  const bool awaits_release = record->second.spec.await_release;
+  const bool awaits = awaits_release(record->second.spec, state_.version);
   release_service_ip(state_, record->second);
   state_.workloads.erase(c.name);
   state_.unplaceable.erase(c.name);
@@ -231,7 +242,9 @@ Applying::Said Applying::operator()(const StopWorkload& c) {
   edit_placements(state_, placements_of(state_, c.name), [&](Placement& placement) {
     if (c.keep && placement.wanted == Wanted::Run) placement.released = true;
     placement.wanted = Wanted::Stop;
-    placement.hands_over = awaits_release;  // the workload may be applied again
+    placement.hands_over =
+        awaits && (state_.version < kRelease0_13 ||
+                   placement.lease != Duration{0});  // the workload may be applied again
   });
   events_.add(c.keep ? "workload-stopped.kept" : "workload-stopped", {"workload", c.name});
   if (c.keep) return "workload " + c.name + " is deleted; its unit keeps running";
@@ -284,6 +297,8 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   if (enforces_limits())
     placement.spec_bytes = static_cast<std::uint32_t>(encoded_size(spec).frame_bytes());
   if (run != nullptr) placement.scheduled = run->scheduled;
+  if (run != nullptr && std::min(state_.version, node->second.info.state_version) >= kRelease0_13)
+    placement.permit = StartPermit::Withheld;
   // Its process can stay when its turn for the new files comes.
   if (stable && runs_alike(state_, spec, record.spec) &&
       fit_of(placement, record.spec, record.pins) == Fit::InTurn) {
@@ -312,6 +327,7 @@ Applying::Said Applying::operator()(const StopInstance& c) {
   const auto found = state_.placements.find(c.instance);
   if (found == state_.placements.end()) return gone(c.instance);
   if (found->second.wanted == Wanted::Stop) return "instance is being stopped already";
+  count_attempt(*this, c.instance, c.reason);
   Placement& placement = state_.placements[c.instance];
   placement.wanted = Wanted::Stop;
   if (placement.exclusive) placement.hands_over = is_planned_move(state_, placement);
@@ -324,6 +340,7 @@ Applying::Said Applying::operator()(const ForgetInstance& c) {
   if (found == state_.placements.end()) return gone(c.instance);
   const std::string workload = found->second.workload;
   std::string text = events_.announce("instance-stopped", found->second, {{"reason", c.reason}});
+  count_attempt(*this, c.instance, c.reason);
   note_forgotten(state_, c.instance, at_);
   erase_placement(state_, c.instance);
   note_attempt_gone(state_, workload, at_);
@@ -356,6 +373,9 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     if (keeps_revisions()) time_readiness(placement, status, at_);
     const InstanceStatus before = std::exchange(placement.status, status);
     if (keeps_conditions()) note_start(state_, placement, at_);
+    permit_start(placement);
+    pin_image_build(state_, placement);
+    note_kill(events_, placement, before);
     note_holder(state_, placement);
     note_release(*this, status.instance, before);
     const bool turned = before.standing != status.standing;

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
+#include <utility>
 
+#include "base/model/fitness.h"
 #include "base/problem.h"
 
 namespace muster::failover {
@@ -262,6 +264,41 @@ Fit fit_of(const Placement& placement, const WorkloadSpec& spec, const Pins& pin
   if (std::any_of(had.begin(), had.end(), missing) && (restarts || same_env)) return Fit::AtOnce;
   if (spec.restart.when == RestartWhen::Never) return Fit::InTurn;
   return restarts || !same_env ? Fit::Replaced : Fit::InTurn;
+}
+
+namespace {
+
+// Among the builds of a revision that runs only one. It is for no machine.
+const ImageBuild kOneBuildMark{};
+
+}  // namespace
+
+void pin_image_build(ClusterState& state, const Placement& placement) {
+  const BoxedOptional<ImageBuild>& build = placement.status.image;
+  if (!build || placement.wanted == Wanted::Stop) return;
+  const auto record = std::as_const(state).workloads.find(placement.workload);
+  if (record == state.workloads.end()) return;
+  const ImageBuilds known = image_builds_of(record->second, placement.revision);
+  if (known.size() >= kImageBuildsMax ||
+      std::ranges::contains(known, build->machine, &ImageBuild::machine))
+    return;
+  // Under a revision from before 0.13, each node may have its own build, and no way to get another.
+  const ImageBuild any{.machine = build->machine, .has_volumes = build->has_volumes};
+  state.workloads[placement.workload].image_builds.push_back(
+      {placement.revision, std::ranges::contains(known, kOneBuildMark) ? *build : any});
+}
+
+void inherit_image_builds(const ClusterState& state, WorkloadRecord& record, std::uint64_t from) {
+  if (from == 0 && state.version >= kRelease0_13 && !record.spec.image.empty())
+    record.image_builds.push_back({record.revision, kOneBuildMark});
+  for (ImageBuild& build : image_builds_of(record, from))
+    record.image_builds.push_back({record.revision, std::move(build)});
+  const auto past = state.revisions.find(record.spec.name);
+  std::erase_if(record.image_builds, [&](const RevisionBuild& one) {
+    return one.revision != record.revision &&
+           !std::ranges::contains(record.former, one.revision, &FormerSpec::revision) &&
+           (past == state.revisions.end() || !past->second.find(one.revision));
+  });
 }
 
 }  // namespace muster::failover

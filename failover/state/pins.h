@@ -1,5 +1,5 @@
-// Decides which versions of files and secrets a workload gets (its pins), and which instances can
-// keep running when those change.
+// Decides which versions of files and secrets a workload gets (its pins) and which build of its
+// image, and which instances can keep running when those change.
 //
 // Pure functions of the replicated state.
 #pragma once
@@ -58,5 +58,11 @@ enum class Fit {
 };
 // Decides what happens to an instance that runs `spec` when its workload gets these pins.
 [[nodiscard]] Fit fit_of(const Placement& placement, const WorkloadSpec& spec, const Pins& pins);
+
+// Call after a report. The first build that an instance reports becomes that of its revision.
+void pin_image_build(ClusterState& state, const Placement& placement);
+// Gives the record's new revision the builds of revision `from`, which may be 0 for none. Forgets
+// those of revisions that can neither run nor be returned to.
+void inherit_image_builds(const ClusterState& state, WorkloadRecord& record, std::uint64_t from);
 
 }  // namespace muster::failover

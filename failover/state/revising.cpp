@@ -125,6 +125,17 @@ void start_rollout(Applying& applying, WorkloadRecord& record, const RevisionCha
                          {"canaries", record.roll.stage == Stage::Canary ? "true" : ""}});
 }
 
+// The revision whose builds of the image the new one runs; 0 if it looks the image up again. Only a
+// restart does that for the same name. `returns_to` is 0, or a revision that it equals.
+std::uint64_t builds_source(const WorkloadRecord& record, const WorkloadSpec& before,
+                            const RevisionChange& change, std::uint64_t returns_to) {
+  if (change.cause == RevisionCause::Revert) return change.like;
+  if (returns_to != 0) return returns_to;
+  const bool looks_up =
+      change.cause == RevisionCause::Restart || change.cause == RevisionCause::Retried;
+  return looks_up || before.image != record.spec.image ? 0 : record.revision - 1;
+}
+
 }  // namespace
 
 bool runs_alike(const ClusterState& state, const WorkloadSpec& one, const WorkloadSpec& other) {
@@ -138,7 +149,8 @@ std::optional<Revision> last_healthy(const ClusterState& state, const WorkloadRe
   return kept->second.past.find_last([&](const Revision& one) {
     return one.outcome == RevisionOutcome::Done &&
            !(other && runs_the_same(one.spec, record.spec) &&
-             one.spec.labels == record.spec.labels && same_contents(one.pins, record.pins));
+             one.spec.labels == record.spec.labels && same_contents(one.pins, record.pins) &&
+             image_builds_of(record, one.number) == image_builds_of(record, record.revision));
   });
 }
 
@@ -224,6 +236,7 @@ void revise(Applying& applying, WorkloadRecord& record, const RevisionChange& ch
   const bool returns = back && cause != RevisionCause::Restart && !continues &&
                        runs_alike(state, back->spec, record.spec) &&
                        same_contents(back->pins, record.pins);
+  inherit_image_builds(state, record, builds_source(record, before, change, returns ? stable : 0));
   adopt_instances(applying, record, same, failed, returns);
   if (applying.keeps_revisions()) {
     WorkloadRollout& roll = record.roll;

@@ -33,14 +33,21 @@ bool ActionState::on_failed(const CheckSpec& spec, Instant now) {
   return true;
 }
 
-bool ActionState::try_to_start(const CheckSpec& spec, ProgramRights rights, std::uint64_t run,
-                               std::vector<ActionAttempt>& attempts, WallTime wall) {
+bool ActionState::try_to_start(const CheckSpec& spec, ProgramRights rights, bool has_passed,
+                               std::uint64_t run, std::vector<ActionAttempt>& attempts,
+                               WallTime wall) {
   const CheckAction& action = *spec.on_failure;
   for (ActionAttempt& one : attempts) one.at = std::min(one.at, wall);  // the clock was set back
   std::erase_if(attempts, [&](ActionAttempt one) { return wall - one.at >= action.interval; });
   text_ = action_name(action);
   if (const std::string why = why_action_forbidden(spec, rights); !why.empty()) {
     text_ += " is refused: " + why;
+    return false;
+  }
+  // It would start a program on a node that is not meant to have it.
+  if (!has_passed && spec.constraints.empty()) {
+    text_ +=
+        " is refused: the check has never passed on this node; name its nodes with constraints";
     return false;
   }
   if (attempts.size() >= action.attempts) {

@@ -26,8 +26,10 @@ class ActionState {
   // Call for each failed run of a failing check. Returns true if it is time for try_to_start().
   [[nodiscard]] bool on_failed(const CheckSpec& spec, Instant now);
   // Returns true if the action is to run as number `run`. It is then added to `attempts`.
-  [[nodiscard]] bool try_to_start(const CheckSpec& spec, ProgramRights rights, std::uint64_t run,
-                                  std::vector<ActionAttempt>& attempts, WallTime wall);
+  // `has_passed` is true if the check has ever passed on this node.
+  [[nodiscard]] bool try_to_start(const CheckSpec& spec, ProgramRights rights, bool has_passed,
+                                  std::uint64_t run, std::vector<ActionAttempt>& attempts,
+                                  WallTime wall);
   // Pre: is_running(event.run). An action that was put off is removed from `attempts`.
   void on_ended(const CheckSpec& spec, const ActionEnded& event,
                 std::vector<ActionAttempt>& attempts, Instant now);

@@ -91,7 +91,7 @@ std::string redacted_check_message(const std::string& text,
 void CheckRunner::restore(std::vector<StoredCheck> stored, Instant now) {
   for (StoredCheck& one : stored) {
     SavedCheck saved{std::make_shared<const CheckOrder>(std::move(one.order)),
-                     std::move(one.attempts)};
+                     std::move(one.attempts), one.has_passed};
     restored_.insert(saved.order->spec.name);
     saved_.put(saved.order->spec.name, saved);
     run_restored_at_ = now + kAwaitCoordinator;
@@ -303,7 +303,7 @@ void CheckRunner::apply_result(Check& check, ProbeResult result, Instant now) {
   const bool is_first = reported.ran_at == WallTime{};
   if (result.restarts && check.restarts.add(*result.restarts, now))
     result.worsen(CheckState::Warning, "systemd restarts it again and again");
-  if (result.state <= CheckState::Warning) check.action.on_passed(now);
+  if (result.state <= CheckState::Warning) note_pass(check, now);
   check.answer.add_to(result, check.order->secrets,
                       reported.decided && reported.state != CheckState::Passing);
   result.message = redacted_check_message(result.message, check.order->secrets);
@@ -424,11 +424,19 @@ bool CheckRunner::advance_state(Check& check, CheckState seen) {
   return true;
 }
 
+void CheckRunner::note_pass(Check& check, Instant now) {
+  const CheckSpec& spec = check.order->spec;
+  check.action.on_passed(now);
+  if (!spec.on_failure || saved_.at(spec.name).has_passed) return;
+  saved_.edit(spec.name)->has_passed = true;
+  save_soon(now);
+}
+
 void CheckRunner::run_action(Check& check, Instant now) {
   const CheckSpec& spec = check.order->spec;
   if (!check.action.on_failed(spec, now)) return;
-  if (check.action.try_to_start(spec, rights_, last_run_ + 1, saved_.edit(spec.name)->attempts,
-                                wall_.wall_at(now))) {
+  if (check.action.try_to_start(spec, rights_, saved_.at(spec.name).has_passed, last_run_ + 1,
+                                saved_.edit(spec.name)->attempts, wall_.wall_at(now))) {
     save();
     effects_.emplace_back(RunAction{check.order, ++last_run_, check.report.message,
                                     check.action.start_time(spec, now)});

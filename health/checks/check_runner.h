@@ -40,6 +40,7 @@ struct RunAction {  // answered by one ActionEnded
 struct SavedCheck {
   SharedOrder order;
   std::vector<ActionAttempt> attempts{};  // the attempts within the action's interval
+  bool has_passed = false;                // on this node; only for a check with an action
 };
 using SavedChecks = CowMap<std::string, SavedCheck>;  // by check name
 // Replaces the stored checks, which the agent loads after a restart. It has no answer, and precedes
@@ -154,6 +155,7 @@ class CheckRunner {
   void schedule_retry(Check& check, CheckState seen, Instant now);
   // true if the state changed
   [[nodiscard]] static bool advance_state(Check& check, CheckState seen);
+  void note_pass(Check& check, Instant now);
   void run_action(Check& check, Instant now);
   void report_action(Check& check, Instant now);
   void report(Check& check, Instant by);

@@ -111,7 +111,7 @@ void Probe::on_result(std::uint64_t id, CheckResult result, Instant now, bool ex
   prober_errors_ = 0;
   if (result == CheckResult::NotMade) return;
   held_ = hold(result, excused, now);
-  if (!held_) count(result == CheckResult::Passed, timed_out);
+  if (!held_) count(result == CheckResult::Passed, timed_out, now);
 }
 
 // A busy machine gets fewer of them.
@@ -135,6 +135,7 @@ void Probe::reset(Instant now) {
   next_start_ = now + spec_.initial_delay;
   quick_since_ = role_ == ProbeRole::Liveness ? kNever : next_start_;
   extra_at_ = kNever;
+  start_ends_ = Instant::min();
   has_passed_ = false;
   running_.reset();
   streak_ = 0;
@@ -145,6 +146,11 @@ void Probe::reset(Instant now) {
   held_ = false;
   on_hold_ = false;
   effects_.clear();
+}
+
+void Probe::allow_start(Instant until, Instant now) {
+  start_ends_ = until;
+  quick_since_ = next_start_ = now;
 }
 
 void Probe::adopt(bool passing) {
@@ -159,10 +165,12 @@ Instant Probe::deadline() const {
 
 std::vector<ProbeEffect> Probe::take_effects() { return std::exchange(effects_, {}); }
 
-void Probe::count(bool passed, bool timed_out) {
+void Probe::count(bool passed, bool timed_out, Instant now) {
+  const bool is_starting = !has_passed_ && now < start_ends_;
   streak_ = passed ? std::max(streak_, 0) + 1 : std::min(streak_, 0) - 1;
   streak_ = std::clamp(streak_, -spec_.failure_threshold, spec_.success_threshold);
-  const bool settled = streak_ >= spec_.success_threshold || -streak_ >= spec_.failure_threshold;
+  const bool settled =
+      streak_ >= spec_.success_threshold || (-streak_ >= spec_.failure_threshold && !is_starting);
   const bool next = settled ? passed : passing_;
   has_timed_out_ = has_timed_out_ || timed_out;
   if (!passed && !timed_out) {

@@ -66,6 +66,9 @@ class Probe {
   // A new process: everything starts over, and nothing of the old one counts. The published value
   // goes back to the role's first one without an effect.
   void reset(Instant now);
+  // For a liveness probe: until its first pass it makes extra checks, beginning now, and gives no
+  // verdict before `until`.
+  void allow_start(Instant until, Instant now);
   // The process ran before the agent did, and was last published as `passing`: that stays
   // published until results say otherwise. No effect.
   void adopt(bool passing);
@@ -85,7 +88,7 @@ class Probe {
  private:
   void start(Instant now);
   void plan_extra(bool excused, Instant now);
-  void count(bool passed, bool timed_out);
+  void count(bool passed, bool timed_out, Instant now);
   [[nodiscard]] bool hold(CheckResult result, bool excused, Instant now);
   [[nodiscard]] bool overdue(Instant now) const;  // the check that runs
 
@@ -94,7 +97,8 @@ class Probe {
   Instant next_start_;
   Instant quick_since_ = kNever;  // extra checks are made
   Instant extra_at_ = kNever;
-  bool is_extra_ = false;  // the check that runs
+  Instant start_ends_ = Instant::min();  // as in allow_start()
+  bool is_extra_ = false;                // the check that runs
   bool has_passed_ = false;
   Duration sooner_{};                  // than a period after the next check comes the one after it
   std::optional<StartCheck> running_;  // at most one check at a time

@@ -20,6 +20,8 @@ restart: {{initialDelay: 200ms}}
 
 with harness.Cluster(masters=1, workers=0, label="emulated") as cluster:
     written = cluster.directory / "written"
+    node = cluster.nodes["n1"]
+    node.config.write_text("insecure: true\n" + cluster.config_text(node))  # qemu-user hides the user of a socket
     cluster.start().wait_whole().apply(WORK.format(file=written).encode())
     first, = cluster.wait_for(lambda: cluster.settled("work") and cluster.instances("work"), "its instance", 30, 0.2)
     cluster.wait_for(lambda: written.read_bytes() == "größe n1\n".encode(), "its file")

@@ -4,6 +4,7 @@ It answers like podman 4.3, for the requests that muster sends. A container exis
 object, even while the socket is closed. Real containers outlive podman's service in the same way.
 """
 import base64
+import hashlib
 import http.server
 import json
 import os
@@ -30,6 +31,10 @@ def lines_as_conmon_writes_them(stream, name, log):
             os.write(log, f"{stamp} {name} F ".encode() + text)
         except OSError:
             pass
+
+
+def build_id(name, image):
+    return image.get("Id") or hashlib.sha256(name.encode()).hexdigest()
 
 
 class Container:
@@ -73,11 +78,12 @@ class Container:
 
     def inspect(self):
         running = self.status in ("initialized", "running")
-        return {"Id": self.id, "Name": self.order["name"],
+        return {"Id": self.id, "Name": self.order["name"], "Image": self.order.get("image"),
                 "State": {"Status": self.status, "Running": self.status == "running",
                           "Pid": self.process.pid if running else 0, "ExitCode": self.code,
                           "OOMKilled": False},
                 "Config": {"Labels": self.order.get("labels"),
+                           "StopTimeout": self.order.get("stop_timeout", self.image.get("stop_timeout", 10)),
                            "StopSignal": self.image.get("stop_signal", 15)}}
 
     def kill(self, number):
@@ -91,6 +97,7 @@ class FakePodman:
     def __init__(self, path, images=(), registry=()):
         self.path, self.images, self.registry = str(path), dict(images), dict(registry)
         self.containers, self.execs, self.asked, self.logins = {}, {}, [], []
+        self.pulled = {}  # by ID; a build stays when a newer one takes its name
         self.pulls_go_on = threading.Event()
         self.pulls_go_on.set()
         self.loses_execs = ""  # "before" or "after" an exec starts: drops it, as if the service had exited
@@ -166,14 +173,22 @@ class FakePodman:
                 return container
         raise Refused(404, f'no container with name or ID "{name}" found: no such container')
 
+    def find_image(self, name):
+        """Returns the local image with this name or ID, or None."""
+        if name in self.images:
+            return {**self.images[name], "Id": build_id(name, self.images[name])}
+        named = {build_id(*one): one[1] for one in list(self.images.items())}
+        found = (self.pulled | named).get(name)
+        return None if found is None else {**found, "Id": name}
+
     def answer(self, method, path, query, body):
         kind, _, rest = path.lstrip("/").partition("/")
         name, _, what = rest.rpartition("/")
         with self.lock:
             if kind == "images" and what == "json":
-                if name not in self.images:
+                if not (image := self.find_image(name)):
                     raise Refused(404, f"failed to find image {name}")
-                return 200, {"Architecture": "amd64", "Os": "linux", **self.images[name]}
+                return 200, {"Architecture": "amd64", "Os": "linux", **image}
             if kind == "exec":
                 return 200, self.execs[name]
             if path == "/containers/create":
@@ -216,18 +231,18 @@ class FakePodman:
         found = self.registry.get(image, "manifest unknown")
         if isinstance(found, str):
             return 200, {"error": f"initializing source docker://{image}: {found}"}
-        self.images[image] = found
+        self.images[image] = self.pulled[build_id(image, found)] = found
         return 200, {"images": ["0a"], "id": "0a"}
 
     def create(self, order):
-        if order["image"] not in self.images:
+        if not (image := self.find_image(order["image"])):
             raise Refused(500, f"{order['image']}: image not known")
         if any(order["name"] == one.order["name"] for one in self.containers.values()):
             raise Refused(500, f'the container name "{order["name"]}" is already in use')
         for mount in order.get("mounts", []):
             if not os.path.exists(mount["source"]):
                 raise Refused(500, f"statfs {mount['source']}: no such file or directory")
-        container = Container(order, self.images[order["image"]])
+        container = Container(order, image)
         self.containers[container.id] = container
         return 201, {"Id": container.id, "Warnings": []}
 

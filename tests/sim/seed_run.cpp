@@ -181,10 +181,11 @@ class SeedRun {
 
  private:
   // A hook fails one time in four. It hangs only if its time ends before `calm`. From then on
-  // onRelease works, because each of its failures waits for an operator.
+  // onRelease and a final demote work, because each of their failures waits for an operator.
   std::optional<bool> flaky_result(const agent::RunHook& order, Instant calm) {
     const bool releases =
-        order.hook == agent::Hook::Release || order.hook == agent::Hook::LateRelease;
+        order.hook == agent::Hook::Release || order.hook == agent::Hook::LateRelease ||
+        order.hook == agent::Hook::FinalDemote || order.hook == agent::Hook::LateDemote;
     if ((releases && world_->now() >= calm) || rng_.chance(75)) return true;
     const bool hangs = world_->now() + order.timeout < calm && rng_.chance(25);
     return hangs ? std::nullopt : std::optional(false);

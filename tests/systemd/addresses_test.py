@@ -28,7 +28,7 @@ class Addresses(bed.Bed):
         self.assertEqual(self.floating(), set(ADDRESSES.values()))
         self.wait_for("the same instances", lambda: self.pids() == before)
         for name in ADDRESSES:
-            self.muster("stop", name)
+            self.muster("delete", name)
         self.wait_for("the addresses to go", lambda: not self.floating(), 10)
 
 

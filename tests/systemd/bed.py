@@ -57,7 +57,7 @@ class Nodes(unittest.TestCase):
 
     @classmethod
     def copy_libraries(cls, binary, disk):
-        """Copies the missing libraries. Those of a compiler from outside Debian take the place of Debian's."""
+        """Installs the missing libraries. Those of a compiler from outside Debian take the place of Debian's."""
         for path in cls.missing_libraries(binary):
             source = pathlib.Path(path)
             target = disk / (source if source.is_relative_to("/usr/lib") else LIBRARIES / source.name).relative_to("/")

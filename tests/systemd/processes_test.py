@@ -42,7 +42,7 @@ class Processes(bed.Bed):
         self.wait_phase("free")
         files = self.shell("prlimit -p $(systemctl show -P MainPID muster) -n -o SOFT --noheadings").strip()
         self.assertRegex(self.wait_logged("free", "the end"), rf"^nobody L .*\nuid=0\(root\).*\n{files}\nthe end")
-        self.muster("stop", "free")
+        self.muster("delete", "free")
         self.wait_for("its scope to go", lambda: not self.scopes("free"))
 
     def test_checks_see_the_node_as_it_is_and_have_the_rights_of_root(self):
@@ -62,7 +62,7 @@ class Processes(bed.Bed):
         self.place("confined", f"{as_pid_1} || echo confined; exec sleep 1d", postStart=["sh", "-ec", as_pid_1])
         self.wait_phase("confined")
         self.wait_logged("confined", "confined")
-        self.muster("stop", "confined")
+        self.muster("delete", "confined")
 
     def test_a_probe_talks_to_a_unix_socket_as_its_user(self):
         # D-Bus accepts this login only from uid 65534.
@@ -81,7 +81,7 @@ class Processes(bed.Bed):
         self.addCleanup(self.shell, f"hostname {self.shell('uname -n')}")
         self.shell("hostname other")
         self.wait_logged("renamed", "seen")
-        self.muster("stop", "renamed")
+        self.muster("delete", "renamed")
 
     def test_only_root_reaches_the_launcher(self):
         self.assertEqual(self.shell("stat -c '%a %U' /run/muster-launcher*.socket"), 2 * "600 root\n")
@@ -127,7 +127,7 @@ class Processes(bed.Bed):
         self.place("next", "exec sleep 1d")
         self.assertEqual(self.wait_phase("next")["restarts"], 0)
         self.assertTrue(self.runs("n2", pid))
-        self.muster("stop", "orphan")
+        self.muster("delete", "orphan")
         self.wait_for("its scope to go", lambda: not self.scopes("orphan"))
 
     def test_a_back_off_prepares_the_next_scope_and_a_start_also_works_without_it(self):
@@ -146,7 +146,7 @@ class Processes(bed.Bed):
         self.shell(f"systemctl stop {scope_in_back_off()}")
         self.assertEqual(self.wait_phase("again")["restarts"], 2)
         scope_in_back_off()
-        self.muster("stop", "again")
+        self.muster("delete", "again")
         self.wait_for("its scope to go", lambda: not self.scopes("again"))
 
     def test_when_a_start_fails_the_reason_is_reported_and_no_scope_is_left(self):
@@ -172,12 +172,12 @@ class Processes(bed.Bed):
         self.doCleanups()
         self.shell("systemctl restart muster")
         self.assertTrue(self.runs("n2", pid))
-        self.muster("stop", "plain")
+        self.muster("delete", "plain")
         self.wait_for("its end", lambda: not self.runs("n2", pid))
 
     def test_a_hook_is_killed_with_its_agent(self):
         self.place("hooked", "exec sleep 1d", postStart=["sh", "-c", "echo $$ >>/run/hooks; exec sleep 1d"])
-        self.addCleanup(self.muster, "stop", "hooked")
+        self.addCleanup(self.muster, "delete", "hooked")
         hook, = self.wait_for("the hook", lambda: self.shell("cat /run/hooks || true").split())
         self.shell("systemctl kill --kill-whom=main --signal=KILL muster")
         self.wait_for("its end", lambda: not self.runs("n2", hook))
@@ -185,7 +185,7 @@ class Processes(bed.Bed):
     def test_a_shutdown_runs_hooks_before_systemd_stops_a_scope(self):
         self.place("last", "trap 'echo term >>/root/order; exit' TERM; echo waiting; sleep 1d & wait",
                    preStop=["sh", "-c", "echo hook >>/root/order"])
-        self.addCleanup(self.muster, "stop", "last")
+        self.addCleanup(self.muster, "delete", "last")
         self.wait_phase("last")
         self.wait_logged("last", "waiting")
         self.bed("stop", "n2")

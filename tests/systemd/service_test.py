@@ -43,7 +43,7 @@ class Service(bed.Bed):
 
         Returns its process id, which the workload writes to /run/NAME after `script` has run.
         """
-        self.addCleanup(self.muster, "stop", name)
+        self.addCleanup(self.muster, "delete", name)
         command = ["/bin/sh", "-ec", f"{script}; echo $$ >/run/{name}; exec sleep 1d"]
         self.muster("apply", "--wait", "-f", "-", input=json.dumps(
             {"name": name, "command": command, "constraints": ["node == n3"], **keys}))

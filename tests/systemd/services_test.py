@@ -64,7 +64,7 @@ class Services(bed.Bed):
         self.assertIn("noexec", self.shell("findmnt -no OPTIONS -N $(systemctl show -P MainPID muster) -T /run/muster"))
         self.muster("config", "put", "script", "start=-", input='#!/bin/sh\n[ "$1" = check ] || exec sleep 600\n')
         for driver in ("process", "systemd"):
-            self.addCleanup(self.muster, "stop", driver)
+            self.addCleanup(self.muster, "delete", driver)
             spec = json.dumps({
                 "name": driver, "driver": driver, "user": "nobody", "constraints": ["node == n2"],
                 "command": ["$(MUSTER_FILES)/start"], "validateFiles": ["$(MUSTER_FILES)/start", "check"],

@@ -57,7 +57,7 @@ class UnitBed(bed.Bed):
     def tearDown(self):
         for name, workload in self.workloads().items():
             if name != "work" and workload["wanted"]:
-                self.muster("stop", name)
+                self.muster("delete", name)
         self.wait_for("the instances to stop", lambda: set(self.workloads()) <= {"work"})
 
     def workloads(self):

@@ -35,7 +35,7 @@ class Units(UnitBed):
         shown = self.show(instance["node"], "postgresql@15-main", "MainPID", "ActiveState")
         self.assertEqual(shown, {"MainPID": str(instance["pid"]), "ActiveState": "active"})
         self.assertIn("15-main is up", self.muster("logs", "postgresql"))
-        self.muster("stop", "postgresql")
+        self.muster("delete", "postgresql")
         self.wait_for("the end", lambda: self.show(instance["node"], "postgresql@15-main", "ActiveState")
                       == {"ActiveState": "inactive"})
 
@@ -104,7 +104,7 @@ class Units(UnitBed):
         self.unit("kept", "plain.service", constraints=ON_N2)
         instance, = self.ready("kept")
         self.addCleanup(self.n2, "systemctl stop plain")
-        self.muster("stop", "--keep", "kept")
+        self.muster("delete", "--keep", "kept")
         self.wait_for("the workload to be deleted", lambda: "kept" not in self.workloads())
         self.assertEqual(main_pid(), instance["pid"])
         checks = {"unit": {"unit": {"name": "plain"}, "onFailure": {"restartUnit": "plain"}},
@@ -312,7 +312,7 @@ class Units(UnitBed):
         self.n2(f"touch /var/lib/muster/units/left.service; systemctl restart muster; systemctl restart {unit}")
         found = self.n2(f"cat /proc/{self.show('n2', unit, 'MainPID')['MainPID']}/environ").split("\0")
         self.assertLessEqual({f"{name}={value}" for name, value in env.items()}, set(found))
-        self.muster("stop", "secret")
+        self.muster("delete", "secret")
         self.wait_for("the files to go", lambda: not self.n2("ls /var/lib/muster/units"))
 
     def test_a_reload_keeps_the_limits(self):

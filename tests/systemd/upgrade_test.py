@@ -106,7 +106,7 @@ class Upgrade(package_test.WithPackage):
         self.assert_undisturbed(instances)
 
         for name in ("w0", "w1"):
-            self.muster("stop", name)
+            self.muster("delete", name)
             self.wait_ended(name, instances)
         # All at once, because each takes 10 s: the first release has no `update` key to shorten minReady.
         for name in ("w2", "w3"):

@@ -66,9 +66,6 @@ InstanceId instance_in(const std::string& value) {
 
 InstanceId instance_of(const json& labels) { return instance_in(text(labels, kInstance)); }
 
-// A volume's name continues with its instance, a dash and a hash of its directory.
-std::string volume_prefix(const std::string& agent) { return "muster-" + agent + "-"; }
-
 json limits_of(const Limits& limits, bool has_cgroup_v2) {
   json out = json::object();
   if (limits.memory_bytes != 0) {
@@ -141,12 +138,12 @@ std::string sanitized_message(std::string_view message) {
 }
 
 // Some programs, such as RabbitMQ, name their data after the host.
-std::string host_name_of(const WorkloadSpec& spec, const ContainerMark& mark,
+std::string host_name_of(bool keeps_data, const ContainerMark& mark,
                          const std::map<std::string, std::string>& env) {
   constexpr std::size_t kNameBytesMax = 40;  // leaves room for the number
   constexpr std::size_t kHostNameBytesMax = 63;
   std::string name = mark.workload.substr(0, kNameBytesMax);
-  if (!has_data_volume(spec)) return name + "-" + std::to_string(mark.instance);
+  if (!keeps_data) return name + "-" + std::to_string(mark.instance);
   auto own = env.find("MUSTER_INDEX");
   if (own == env.end()) own = env.find("MUSTER_NODE");
   return own == env.end() ? name : (name + "-" + own->second).substr(0, kHostNameBytesMax);
@@ -162,10 +159,13 @@ std::string container_name(const std::string& agent, const std::string& workload
 std::string create_container(const WorkloadSpec& spec, const ContainerMark& mark,
                              const std::map<std::string, std::string>& env,
                              const std::string& output, const ContainerHost& host) {
+  ContainerMark first = mark;  // of the instances that have had its own volumes
+  if (host.volume_owner != 0) first.instance = host.volume_owner;
   json body{{"name", container_name(mark.agent, mark.workload, mark.instance)},
-            {"hostname", host_name_of(spec, mark, env)},
+            {"hostname", host_name_of(has_data_volume(spec), first, env)},
             {"utsns", {{"nsmode", "private"}}},
-            {"image", spec.image},
+            {"image", host.image_id.empty() ? spec.image : host.image_id},
+            {"raw_image_name", spec.image},
             {"env", env},
             {"labels",
              {{kAgent, mark.agent},
@@ -181,9 +181,16 @@ std::string create_container(const WorkloadSpec& spec, const ContainerMark& mark
   if (!spec.command.empty()) body["command"] = spec.command;
   if (!host.name_servers.empty()) body["dns_server"] = host.name_servers;
   for (const std::string& directory : host.own_volumes) {
-    const std::string name = volume_prefix(mark.agent) + std::to_string(mark.instance) + "-" +
-                             std::to_string(fnv1a64(directory));
+    const std::string name = "muster-" + mark.agent + "-" + std::to_string(host.volume_owner) +
+                             "-" + std::to_string(fnv1a64(directory));
     body["volumes"].push_back({{"Name", name}, {"Dest", directory}});
+  }
+  if (spec.stop_grace) {  // also for a shutdown of the machine, in which systemd stops the
+                          // container
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(*spec.stop_grace).count();
+    body["stop_timeout"] = seconds;
+    body["annotations"]["org.systemd.property.TimeoutStopUSec"] =
+        "uint64 " + std::to_string(seconds * 1'000'000);
   }
   if (!spec.user.empty()) body["user"] = spec.user;
   if (!spec.working_dir.empty()) body["work_dir"] = spec.working_dir;
@@ -210,6 +217,10 @@ std::optional<Container> read_container(std::string_view text_of) {
   out.exit_code = small(state, "ExitCode");
   out.oom_killed = flag(state, "OOMKilled");
   out.stop_signal = text(config, "StopSignal");
+  out.stop_timeout = at(config, "StopTimeout").is_number_integer()
+                         ? std::chrono::seconds(std::max(small(config, "StopTimeout"), 0))
+                         : kDefaultContainerStopGrace;
+  out.image_id = text(read, "Image");
   return out;
 }
 
@@ -250,22 +261,34 @@ std::optional<std::vector<ListedContainer>> read_containers(std::string_view tex
   return out;
 }
 
-std::string image_architecture(std::string_view text_of) {
-  return text(read_json(text_of), "Architecture");
+Image read_image(std::string_view text_of) {
+  const json read = read_json(text_of);
+  Image image{text(read, "Id"), text(read, "Digest"), text(read, "Architecture"), {}};
+  const auto is_local = [](const json& name) {
+    return name.is_string() && name.get<std::string>().starts_with("localhost/");
+  };
+  const json& names = at(read, "RepoTags");
+  if (names.is_array() && !names.empty() && std::ranges::all_of(names, is_local))
+    image.digest.clear();
+  for (const auto& one : at(at(read, "Config"), "Volumes").items()) {
+    if (one.key().starts_with('/') && one_line_text(one.key())) image.volumes.push_back(one.key());
+  }
+  return image;
 }
 
-std::vector<std::string> image_volumes(std::string_view text_of) {
-  const json read = read_json(text_of);
-  std::vector<std::string> directories;
-  for (const auto& one : at(at(read, "Config"), "Volumes").items()) {
-    if (one.key().starts_with('/') && one_line_text(one.key())) directories.push_back(one.key());
-  }
-  return directories;
+std::string_view repository_of(std::string_view image) {
+  image = image.substr(0, image.find('@'));
+  return image.substr(0, image.find(':', image.rfind('/') + 1));
+}
+
+bool names_latest(std::string_view image) {
+  const std::string_view version = image.substr(repository_of(image).size());
+  return version.empty() || version == ":latest";
 }
 
 std::vector<std::string> volumes_to_keep(const WorkloadSpec& spec,
                                          std::vector<std::string> of_image) {
-  if (spec.restart.when == RestartWhen::Never) return {};
+  if (spec.job) return {};
   for (const std::string& one : spec.volumes) {
     const auto volume = parse_volume(one);
     std::erase_if(of_image, [&](const std::string& directory) {
@@ -273,19 +296,6 @@ std::vector<std::string> volumes_to_keep(const WorkloadSpec& spec,
     });
   }
   return of_image;
-}
-
-std::map<std::string, InstanceId> read_own_volumes(std::string_view text_of,
-                                                   const std::string& agent) {
-  const std::string prefix = volume_prefix(agent);
-  std::map<std::string, InstanceId> own;
-  for (const json& one : read_json(text_of)) {
-    const std::string name = text(one, "Name");
-    if (!name.starts_with(prefix)) continue;
-    const std::string rest = name.substr(prefix.size());
-    if (const InstanceId id = instance_in(rest.substr(0, rest.find('-'))); id != 0) own[name] = id;
-  }
-  return own;
 }
 
 bool runs_on(std::string_view architecture, std::string_view machine) {

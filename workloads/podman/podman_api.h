@@ -34,6 +34,8 @@ struct ContainerHost {
   bool has_cgroup_v2 = false;
   std::vector<std::string> name_servers{};  // empty: podman's default
   std::vector<std::string> own_volumes{};   // from volumes_to_keep()
+  InstanceId volume_owner = 0;              // names those: see posix_volume_claims.h
+  std::string image_id{};                   // empty: the image with the workload's name
 };
 
 // The body for POST /containers/create. The container's output goes to the path `output` in
@@ -52,6 +54,8 @@ struct Container {  // GET /containers/NAME/json
   int exit_code = 0;     // valid after the exit; 128 + N after signal N
   bool oom_killed = false;
   std::string stop_signal;  // from the image: "15" or "SIGTERM"
+  Duration stop_timeout{};  // what `podman stop` grants
+  std::string image_id;
   [[nodiscard]] bool has_ended() const { return status == "exited" || status == "stopped"; }
 };
 [[nodiscard]] std::optional<Container> read_container(std::string_view json);
@@ -79,17 +83,21 @@ struct ListedContainer {
 [[nodiscard]] std::string own_containers_query(const std::string& agent);  // ?all=true&filters=...
 [[nodiscard]] std::optional<std::vector<ListedContainer>> read_containers(std::string_view json);
 
-// Parses GET /images/NAME/json. Returns the CPU architecture by its Go name; empty if not stated.
-[[nodiscard]] std::string image_architecture(std::string_view json);
-// Parses the same. Returns the directories that the image declares with VOLUME.
-[[nodiscard]] std::vector<std::string> image_volumes(std::string_view json);
+struct Image {  // GET /images/NAME/json
+  std::string id;
+  std::string digest;        // by which a registry finds it; empty if it was built on a node
+  std::string architecture;  // by its Go name; empty if not stated
+  std::vector<std::string> volumes;  // the directories that it declares with VOLUME
+};
+[[nodiscard]] Image read_image(std::string_view json);
 // Returns those of an image's volumes that the workload does not mount itself. Each gets a podman
-// volume that lasts as long as the instance, and so outlives a restart.
+// volume that outlives the container. A job keeps none.
 [[nodiscard]] std::vector<std::string> volumes_to_keep(const WorkloadSpec& spec,
                                                        std::vector<std::string> of_image);
-// Parses GET /volumes/json. Returns the instances of the volumes that this agent has made, by name.
-[[nodiscard]] std::map<std::string, InstanceId> read_own_volumes(std::string_view json,
-                                                                 const std::string& agent);
+// The name of an image without its tag and digest.
+[[nodiscard]] std::string_view repository_of(std::string_view image);
+// True if the name stands for whatever was pushed last: it has the tag `latest`, or none.
+[[nodiscard]] bool names_latest(std::string_view image);
 // True if a node whose `uname -m` is `machine` runs `architecture` natively.
 [[nodiscard]] bool runs_on(std::string_view architecture, std::string_view machine);
 

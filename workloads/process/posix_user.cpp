@@ -107,6 +107,14 @@ Result<User> find_user(const std::string& user) {
   return found;
 }
 
+bool is_in_group(const User& user, const std::string& group) {
+  struct group fields {};
+  struct group* found = nullptr;
+  std::vector<char> texts(std::size_t{1} << 20);
+  ::getgrnam_r(group.c_str(), &fields, texts.data(), texts.size(), &found);
+  return found != nullptr && std::ranges::contains(user.groups, found->gr_gid);
+}
+
 Status become_owner_of(const std::string& path) {
   struct stat status {};
   if (::stat(path.c_str(), &status) != 0 || status.st_uid == ::geteuid()) return {};

@@ -26,6 +26,9 @@ struct User {
 // NotFound: the name is unknown. Exhausted or Internal: the database cannot be read.
 [[nodiscard]] Result<User> find_user(const std::string& user);
 
+// False also if there is no such group, or the database cannot be read.
+[[nodiscard]] bool is_in_group(const User& user, const std::string& group);
+
 // Permanently switches this whole process to the user who owns `path`. Does nothing if the path
 // does not exist. PermissionDenied: the process runs as a different user, and not as root.
 [[nodiscard]] Status become_owner_of(const std::string& path);

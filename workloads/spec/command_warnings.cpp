@@ -35,12 +35,6 @@ std::string shell_syntax_in(const std::vector<std::string>& command) {
   return found == command.end() ? "" : *found;
 }
 
-bool has_moving_tag(std::string_view image) {
-  const std::string_view name = image.substr(image.rfind('/') + 1);
-  return !image.empty() && !image.starts_with("localhost/") &&
-         (name.find(':') == name.npos || name.ends_with(":latest"));
-}
-
 // A gRPC probe of the main port makes HTTP/2 the default of all routes. Returns a route to another
 // port that gets HTTP/2 only through this default, or null.
 const HttpRoute* route_that_may_not_speak_grpc(const WorkloadSpec& spec) {
@@ -72,26 +66,9 @@ std::vector<std::string> command_warnings(const WorkloadSpec& spec) {
                        " has no command, so muster starts nothing and only probes it: add command, "
                        "or select the nodes of the program with constraints");
   }
-  const std::string wrapper = program_in(spec.command, escapes_pause);
-  if (!wrapper.empty() && (spec.exclusive || spec.group)) {
-    warnings.push_back("command of " + spec.name + " runs " + wrapper +
-                       ", whose work muster can neither pause nor kill, so fencing cannot be "
-                       "guaranteed: use `image`, `unit` or `user` instead");
-  }
   if (const std::uint64_t bytes = spec.resources.memory_bytes; bytes != 0 && bytes < (1U << 17)) {
     warnings.push_back("resources.memory of " + spec.name + " is only " + std::to_string(bytes) +
                        " bytes: write a unit, such as " + std::to_string(bytes) + "MiB");
-  }
-  if (has_moving_tag(spec.image)) {
-    warnings.push_back("image of " + spec.name +
-                       " names no version, and each node keeps the one that it pulled first: give "
-                       "each version its own tag");
-  }
-  // cron and systemd timers never repeat a run.
-  if (spec.job && !spec.job->schedule.empty() && spec.job->retries == JobSpec{}.retries) {
-    warnings.push_back("a failed run of " + spec.name + " is repeated up to " +
-                       std::to_string(spec.job->retries) +
-                       " times: set job.retries to 0 if the job must not do its work twice");
   }
   check("command", spec.command);
   check("postStart", spec.post_start);

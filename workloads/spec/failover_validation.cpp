@@ -7,6 +7,7 @@
 #include "base/ip_address.h"
 #include "base/model/floating_ip.h"
 #include "base/quantity.h"
+#include "workloads/spec/escaping_work.h"
 
 namespace muster::workloads {
 namespace {
@@ -120,9 +121,10 @@ void check_floating_addresses(const WorkloadSpec& spec, std::vector<Problem>& ou
     if (all.empty() && !command->empty())
       out.push_back({key, "has no meaning without floatingAddress"});
   }
-  if (spec.await_release && spec.on_release.empty())
-    out.push_back({"awaitRelease", "has no meaning without onRelease"});
-  if (spec.await_release && spec.without_quorum == WithoutQuorum::Takeover)
+  if (spec.await_release == true && spec.on_release.empty() &&
+      (!spec.group || spec.group->demote.empty()))
+    out.push_back({"awaitRelease", "has no meaning without onRelease or group.demote"});
+  if (spec.await_release == true && spec.without_quorum == WithoutQuorum::Takeover)
     out.push_back({"awaitRelease", "cannot hold with withoutQuorum: takeover, which asks nobody"});
   if (spec.without_quorum == WithoutQuorum::Stay) return;
   if (!has_active(spec)) {
@@ -173,6 +175,9 @@ std::vector<Problem> failover_problems(const WorkloadSpec& spec) {
   if (spec.group) check_group(spec, *spec.group, out);
   check_lease(spec, out);
   check_pause(spec, out);
+  if (const std::string program = escape_in_command(spec.command);
+      needs_fencing(spec) && !program.empty())
+    out.push_back({"command", escape_text("runs " + program)});
   if (spec.priority > kPriorityMax) {
     out.push_back({"priority", std::to_string(spec.priority) + " is not between 0 and " +
                                    std::to_string(kPriorityMax)});

@@ -158,7 +158,7 @@ class RuleValidator {
       add("job.startingDeadline", "is less than 1s: runs would be missed for nothing");
     at_most("job.startingDeadline", job.starting_deadline, hours(24 * 366));
     at_most("job.timeout", job.timeout, hours(24 * 366));
-    at_most("job.retries", job.retries, kRetriesMax);
+    at_most("job.retries", job.retries.value_or(0), kRetriesMax);
     if (!job.parallel) return;
     portion("job.parallel", *job.parallel);
     if (job.parallel->value == 0) add("job.parallel", "is 0: write 1 or more");

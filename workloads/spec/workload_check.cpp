@@ -271,7 +271,7 @@ class Check {
                                   " is less than restart.initialDelay, " +
                                   duration_text(spec_.restart.initial));
     }
-    within("stopGracePeriod", spec_.stop_grace, Duration{0}, hours(1));
+    within("stopGracePeriod", stop_grace_of(spec_), Duration{0}, hours(1));
     const std::string unknown = spec_.stop_signal.empty() ? "" : signal_problem(spec_.stop_signal);
     if (!unknown.empty()) add("stopSignal", unknown);
     ladder();

@@ -89,6 +89,9 @@ struct JsonKeys {
     if (value) out[key] = value;
   }
   void duration(const char* key, Duration value) { out[key] = duration_text(value); }
+  void duration(const char* key, std::optional<Duration> value) {
+    if (value) duration(key, *value);
+  }
   void optional_duration(const char* key, Duration value) {
     if (value != Duration::zero()) duration(key, value);
   }
@@ -159,6 +162,9 @@ struct JsonKeys {
     if (value.reaction == Reaction::Signal) out[key] = {{"signal", value.signal}};
   }
   void number(const char* key, std::uint32_t value) { out[key] = value; }
+  void number(const char* key, std::optional<std::uint32_t> value) {
+    if (value) number(key, *value);
+  }
   void explicit_flag(const char* key, bool value) { out[key] = value; }
   void flag(const char* key, std::optional<bool> value) {
     if (value) out[key] = *value;

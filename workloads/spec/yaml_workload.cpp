@@ -281,6 +281,9 @@ class YamlKeys {
   }
   void flag(const char* key, bool& out) { from_.key(key).read(out); }
   void duration(const char* key, Duration& out) { from_.key(key).read_duration(out); }
+  void duration(const char* key, std::optional<Duration>& out) {
+    if (Duration written{}; from_.key(key).read_duration(written)) out = written;
+  }
   void optional_duration(const char* key, Duration& out) { duration(key, out); }
   void pause(const char* key, Duration& out, bool& never) {
     read_max_pause(from_.key(key), out, never);
@@ -318,6 +321,10 @@ class YamlKeys {
   void artifacts(const char* key, Artifacts& out) { read_artifacts(from_.key(key), out); }
   void reaction(const char* key, OnFileChange& out) { read_reaction(from_.key(key), out); }
   void number(const char* key, std::uint32_t& out) { optional_number(key, out); }
+  void number(const char* key, std::optional<std::uint32_t>& out) {
+    if (std::uint32_t written = 0; from_.key(key).read_number<std::uint32_t>(written, 0, kCountMax))
+      out = written;
+  }
   void explicit_flag(const char* key, bool& out) { flag(key, out); }
   void flag(const char* key, std::optional<bool>& out) {
     if (bool written = false; from_.key(key).read(written)) out = written;

@@ -4,7 +4,6 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kAddressHookTimeout = std::chrono::seconds(30);
-constexpr Duration kRetryAfter = std::chrono::seconds(5);
 // The IDs of these hooks start here, above the IDs of the instance's other hooks.
 constexpr std::uint64_t kAddressHookIds = std::uint64_t{1} << 32;
 
@@ -23,6 +22,7 @@ void AddressHooks::follow(bool wanted, bool promoted, const failover::WorkloadLe
     cancel_late_release();
     owes_release_ = true;
   }
+  if (state_ == State::Unreleased && !repeats_release(assignment_)) state_ = State::Idle;
   if (state_ == State::Unreleased && now >= retry_at_) {
     owes_release_ = true;
     state_ = State::Idle;
@@ -49,7 +49,7 @@ void AddressHooks::follow(bool wanted, bool promoted, const failover::WorkloadLe
   const bool may_have_rival = spec.without_quorum == WithoutQuorum::Stay && !lease.is_proven(spec);
   // The hook may have to wait until the member has stepped down, or has been stopped.
   run(may_have_rival ? Hook::LateRelease : Hook::Release, now,
-      promoted ? spec.stop_grace : Duration{0});
+      promoted ? stop_grace_of(spec) : Duration{0});
 }
 
 void AddressHooks::cancel_late_release() {
@@ -75,18 +75,15 @@ void AddressHooks::run(Hook hook, Instant now, Duration more) {
 bool AddressHooks::on(const HookEnded& event, Instant now) {
   const std::optional<Hook> hook = hooks_.on(event);
   if (!hook) return false;
-  on_ended(*hook, event.passed ? "" : event.text.empty() ? "no reason given" : event.text, now);
+  on_ended(*hook, failure_of(event), now);
   return true;
 }
 
 void AddressHooks::on_ended(Hook hook, const std::string& failure, Instant now) {
-  const char* const failed = hook == Hook::LateRelease
-                                 ? " failed without the network, after the lease was lost: "
-                                 : " failed: ";
-  const std::string text = failure.empty() ? "" : std::string(to_text(hook)) + failed + failure;
-  retry_at_ = now + kRetryAfter;
+  const std::string text = failure.empty() ? "" : failure_text(hook, failure);
+  retry_at_ = now + kHookRetryAfter;
   if (hook != Hook::Acquire) {
-    const bool is_awaited = assignment_.spec.await_release;
+    const bool is_awaited = repeats_release(assignment_);
     state_ = is_awaited && !failure.empty() ? State::Unreleased : State::Idle;
     // A call to a cloud's API is expected to fail without the network.
     const bool counts = hook == Hook::Release || is_awaited;

@@ -3,7 +3,7 @@
 //
 // A core; owned by InstanceLease. Both hooks run while the lease is held. After the lease is lost,
 // onRelease could take the address from the next holder, so it then runs as Hook::LateRelease,
-// without network access. With `awaitRelease`, an onRelease that has failed is repeated.
+// without network access. An onRelease that has failed is repeated while a successor waits.
 #pragma once
 
 #include <functional>

@@ -1,10 +1,11 @@
 // Times the wait for an instance that should end at once, because its process was killed or its
-// start is no longer wanted.
+// start is no longer wanted. It also knows the time that its unit or container has to stop.
 //
 // A core; owned by Instance. The wait first counts as stuck, and may be given up much later.
 #pragma once
 
 #include <algorithm>
+#include <optional>
 
 #include "base/time.h"
 
@@ -13,7 +14,12 @@ namespace muster::agent {
 class ExitWait {
  public:
   void begin(Instant now) { since_ = std::min(since_, now); }  // a repeat does not extend the wait
-  void end() { *this = {}; }
+  void end() {
+    since_ = kNever;
+    stuck_ = false;
+  }
+  void set_own_timeout(Duration timeout) { own_timeout_ = timeout; }
+  [[nodiscard]] std::optional<Duration> own_timeout() const { return own_timeout_; }
   void mark_stuck() { stuck_ = true; }
   [[nodiscard]] bool is_stuck() const { return stuck_; }
   // When the wait counts as stuck. After mark_stuck(), when it is given up.
@@ -29,6 +35,7 @@ class ExitWait {
 
   Instant since_ = kNever;
   bool stuck_ = false;
+  std::optional<Duration> own_timeout_;
 };
 
 }  // namespace muster::agent

@@ -11,7 +11,6 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kSaveRetry = std::chrono::seconds(1);
-constexpr Duration kKillRepeat = std::chrono::seconds(1);
 constexpr std::int64_t kStartMaxMs = 3'600'000;
 constexpr Duration kPostStartMax = std::chrono::minutes(10);
 
@@ -28,7 +27,7 @@ Instance::Instance(InstanceContext& context, rpc::Assignment assignment, std::ui
   status_.restarts = restarts;
   assignment_.address = context_.address;
   assignment_.stopped_serving_at = {};
-  assignment_.owes_release = false;
+  assignment_.owes_release = assignment_.owes_demote = false;
   if (assignment_.spec_digest == 0) assignment_.spec_digest = digest_of(spec());
   assignment_.spec = configuration::with_variables(spec(), variables_of(context_, assignment_));
   make_lease();
@@ -50,8 +49,8 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
   if (assignment_.address.empty()) assignment_.address = context_.address;
   started_at_ = now - age;
   failures_.adopt(started_at_);
-  context_.effects.emplace_back(
-      WatchProcess{status_.instance, status_.pid, start_time_, assignment_.spec});
+  context_.effects.emplace_back(WatchProcess{status_.instance, status_.pid, start_time_,
+                                             assignment_.spec, assignment_.index});
   post_start_due_ = running.post_start_due;
   probes_.set_started(running.started);
   status_.files.turn = assignment_.turn;
@@ -65,6 +64,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
   }
   adopt_lease(guard, running.may_be_active, now);
   if (assignment_.owes_release) owe_release();
+  if (assignment_.owes_demote || role_.promoted()) owe_demote();
   if (assignment_.spec_digest == 0) assignment_.spec_digest = digest_of(spec());
 }
 
@@ -142,7 +142,8 @@ void Instance::blame_node() {
 
 void Instance::save() {
   save_retry_at_ = kNever;
-  assignment_.owes_release = spec().await_release && status_.owes_release;
+  assignment_.owes_release = lease_ && lease_->owes_on_release() && repeats_release(assignment_);
+  assignment_.owes_demote = lease_ && lease_->final_demote().is_owed();
   workloads::StoredInstance stored{assignment_, status_.pid, start_time_, status_.restarts,
                                    post_start_due_};
   stored.started = probes_.has_started();
@@ -175,37 +176,7 @@ void Instance::on(const InstanceSaved& event, Instant now) {
     enter(Saving{false}, Phase::Backoff, "not started: " + event.saved.error().text, now);
     return blame_node();
   }
-  if (first != nullptr) launch(now);
-}
-
-void Instance::launch(Instant now) {
-  // Without a probe, an instance is ready as soon as it is started. So it stays ready from an exit
-  // in good order to its next start.
-  const bool stays_ready =
-      status_.phase == Phase::Ready && !lease_ && !spec().startup && !spec().readiness;
-  if (const std::string why = why_not_yet(now); !why.empty()) {
-    if (stays_ready && why == InstanceFiles::kAwaitsWrite) {
-      stage_ = Awaiting{};
-      return;
-    }
-    const auto address = lease_ ? lease_->address() : std::nullopt;
-    const bool never = (address && address->state == AddressChanged::State::Impossible) ||
-                       (files_ && files_->is_rejected());
-    if (std::holds_alternative<Awaiting>(stage_) && status_.why == why) return;
-    return enter(Awaiting{}, never ? Phase::Refused : Phase::Starting, why, now);
-  }
-  if (!begin_with_files(now)) return enter(Awaiting{}, Phase::Starting, status_.why, now);
-  if (!stays_ready &&
-      (status_.phase != Phase::Starting || std::holds_alternative<Awaiting>(stage_))) {
-    enter(Launching{false}, Phase::Starting, "", now);
-  }
-  stage_ = Launching{false};
-  launched_at_ = now;
-  served_ = false;
-  align(now);  // its fencer knows of it first
-  context_.effects.emplace_back(StartProcess{status_.instance, ++attempt_, assignment_.spec,
-                                             environment(),
-                                             spec().exclusive ? lease_->term().ends() : kNever});
+  if (first != nullptr && saves_ == 0) launch(now);
 }
 
 void Instance::on(const ProcessStarted& event, Instant now) {
@@ -243,7 +214,10 @@ void Instance::on(const ProcessChanged& event, Instant now) {
   const bool again = event.progress != Progress::Ending && (anew || progress_ == Progress::Ending);
   const bool amid = again && event.progress != Progress::Restarting && hooks_.is(Hook::Promote);
   const bool steps_back = again && !amid && role_.promoted();
-  if (steps_back) role_.step_back();
+  if (steps_back) {
+    lease_->final_demote().take_over(hooks_);
+    role_.step_back();
+  }
   if (!same || steps_back) save();
   if (std::holds_alternative<Ending>(stage_)) return;
   if (amid) return unfit("it was restarted during its promotion", now);
@@ -288,6 +262,10 @@ void Instance::on(const ProcessNotStarted& event, Instant now) {
   if (event.attempt != attempt_ || launching == nullptr) return;
   end_awaited();
   if (launching->unwanted) return enter(Over{}, Phase::Stopped, "", now);
+  if (event.has_downloaded) {
+    status_.asks_to_begin = true;
+    return launch(now);
+  }
   const Code code = event.error.code;
   const std::string& text = event.error.text;
   if (code == Code::Timeout && spec().exclusive) return launch(now);  // StartProcess::not_after
@@ -346,8 +324,10 @@ void Instance::on(const ProcessExited& event, Instant now) {
   // Else the next agent adopts it until its driver answers. That a process is gone, it sees itself.
   if (spec().driver != "process" && spec().restart.when != RestartWhen::Never) save();
   probes_.drop();
+  if (lease_) lease_->final_demote().take_over(hooks_);
   hooks_.drop();
   if (is_paused()) lease_->end_pause();
+  note_kill(event.killed_after, now);
   const auto* ending = std::get_if<Ending>(&stage_);
   const bool demoted = ending == nullptr && status_.standing == Standing::Demoting;  // by its hook
   role_.step_back();
@@ -366,7 +346,14 @@ void Instance::on(const ProcessExited& event, Instant now) {
   if (ending == nullptr) return ended(event.failed, event.how, now);
   const std::string remark = ending->remark.empty() ? "" : "; " + ending->remark;
   if (ending->kill_reason.empty()) return enter(Over{}, Phase::Stopped, event.how + remark, now);
-  if (!ending->fenced && !ending->planned) return ended(true, ending->kill_reason + remark, now);
+  if (ending->is_final) {
+    status_.failed = true;
+    return enter(Over{}, Phase::Done, ending->kill_reason, now);
+  }
+  const bool runs_once =
+      spec().restart.when == RestartWhen::Never && (spec().job || !ending->planned);
+  if (runs_once || (!ending->fenced && !ending->planned))
+    return ended(true, ending->kill_reason + remark, now);
   enter(Awaiting{}, Phase::Starting, ending->kill_reason, now);
   launch(now);
 }
@@ -398,7 +385,8 @@ void Instance::give_up(const std::string& why, Instant now) {
 }
 
 void Instance::kill_for_restart(Duration grace, const std::string& why, Instant now) {
-  enter(Ending{now + grace, why}, Phase::Running, why, now);
+  enter(Ending{.kill_at = now + grace, .kill_reason = why, .grace = grace}, Phase::Running, why,
+        now);
   terminate(now + grace, now);
 }
 
@@ -413,11 +401,7 @@ void Instance::tick(Instant now) {
     start_stopped(now);
   tick_drain(now);
   auto* ending = std::get_if<Ending>(&stage_);
-  if (ending != nullptr && now >= ending->kill_at) {
-    ending->kill_at = now + kKillRepeat;  // a process in uninterruptible sleep takes its time
-    hooks_.drop();
-    signal(Signal::Kill);
-  }
+  if (ending != nullptr && now >= ending->kill_at) kill_overdue(*ending, now);
   if (ending == nullptr) {
     carry_out(probes_.tick(ProbeRole::Startup, now), now);
     carry_out(probes_.tick(ProbeRole::Liveness, now), now);

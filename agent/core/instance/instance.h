@@ -48,11 +48,14 @@ class Instance {
   void stop(Instant now);
   // The confirmation that it waits for: no node sends it traffic any more. Null: none.
   [[nodiscard]] const Drain* awaited_drain() const;
-  void on_drained(Instant now);           // that has come, or will never come
-  [[nodiscard]] Instant kill_at() const;  // at the latest; kNever: it is not ending
+  void on_drained(Instant now);                 // that has come, or will never come
+  [[nodiscard]] Instant kill_at() const;        // at the latest; kNever: it is not ending
+  [[nodiscard]] Duration longest_stop() const;  // from stop() until it has been killed
   // It had its floating IPs under an earlier agent, and its process has ended since.
   void owe_release();
+  void owe_demote();           // likewise, it was promoted
   void cancel_late_release();  // it would undo what an instance on this node is about to do
+  void cancel_late_demote();   // likewise
   [[nodiscard]] bool has_lease(Instant now) const { return lease_ && lease_->term().held(now); }
   // Takes what may change of its assignment.
   void reassign(const rpc::Assignment& assignment, Instant now);
@@ -81,6 +84,8 @@ class Instance {
   void on(const ProcessNotStarted& event, Instant now);
   void on(const ProcessChanged& event, Instant now);
   void on(const ProcessKilled& event, Instant now);
+  void on(const ProcessDescribed& event, Instant now);
+  void on(const ProcessEscaped& event, Instant now);
   void on(const ProcessExited& event, Instant now);
   // `late`: this agent was stalled, so an overdue check says nothing about the process.
   void on(const ProbeEnded& event, bool late, Instant now);
@@ -94,6 +99,7 @@ class Instance {
   [[nodiscard]] const InstanceStatus& status() const { return status_; }
   [[nodiscard]] const WorkloadSpec& spec() const { return assignment_.spec; }
   [[nodiscard]] std::uint64_t start_time() const { return start_time_; }  // of status().pid
+  [[nodiscard]] StartPermit permit() const { return assignment_.permit; }
   [[nodiscard]] const Pins& pins() const { return assignment_.pins; }
   [[nodiscard]] rpc::RunningInstance description() const {
     return {status_.instance,   spec().name,       assignment_.spec_digest, spec().port,
@@ -107,7 +113,7 @@ class Instance {
   }  // nothing: no probe has had an answer
   // Nothing of it runs and nothing of it will.
   [[nodiscard]] bool over() const { return std::holds_alternative<Over>(stage_); }
-  // Nor does its onRelease hook.
+  // Nor does its demote or onRelease hook.
   [[nodiscard]] bool finished() const { return over() && !(lease_ && lease_->is_releasing()); }
   // Its state could not be written and is written again later.
   [[nodiscard]] bool unsaved() const { return save_retry_at_ != kNever; }
@@ -132,7 +138,8 @@ class Instance {
     bool fenced = false;      // its lease has run out: that is no failure of its own
     bool planned = false;     // to make it a standby: nor is that
     bool draining = false;    // it is not told yet: clients may still come
-    Duration grace{};         // from the end of `draining` to `kill_at`
+    bool is_final = false;    // it is not started again, despite `kill_reason`
+    Duration grace{};         // from the end of `draining` to `kill_at`; 0 once it was killed
     BoxedOptional<Drain> drain{};  // awaited_drain()
     Instant drain_by{};            // it is awaited no longer
   };
@@ -148,7 +155,6 @@ class Instance {
   void follow(Progress progress, const std::string& why, Instant now);
   void kill_for_restart(Duration grace, const std::string& why, Instant now);
   void save();
-  void launch(Instant now);
   void signal(Signal signal);
   void enter(Stage stage, Phase phase, std::string why, Instant now);
   void blame_node();  // InstanceStatus::cannot_start, until the next phase
@@ -162,6 +168,8 @@ class Instance {
   void tick_end(Instant now);
   [[nodiscard]] Instant end_deadline() const;
   [[nodiscard]] bool may_give_up_end() const;
+  void kill_overdue(Ending& ending, Instant now);
+  void note_kill(Duration after, Instant now);
   void follow_dependencies(Instant now);
   void start_stopped(Instant now);  // nobody else has started it since Progress::Stopped
 
@@ -184,7 +192,15 @@ class Instance {
   [[nodiscard]] InstanceFiles::Process process() const;
   [[nodiscard]] bool begin_with_files(Instant now);  // false: which ones is being stored first
 
+  // instance_starts.cpp
+  void launch(Instant now);
+  [[nodiscard]] std::string why_not_yet(Instant now) const;  // it may be started; empty: it may
+  void ask_to_begin(Instant now);
+  void follow_permit(StartPermit permit);
+  void follow_image(Instant now);  // restarts it if its revision runs another build
+
   // instance_stops.cpp
+  [[nodiscard]] Duration stop_grace() const;
   // Of a stop that is planned, as opposed to one for a failure. `why`: as Ending::kill_reason.
   void begin_planned_stop(const std::string& why, Instant now);
   [[nodiscard]] Instant drain_ends(const Ending& ending) const;
@@ -194,7 +210,6 @@ class Instance {
   void terminate(Instant kill_at, Instant now);
 
   // instance_failover.cpp
-  [[nodiscard]] std::string why_not_yet(Instant now) const;  // it may be started; empty: it may
   [[nodiscard]] std::string why_no_lease() const;
   [[nodiscard]] failover::WorkloadLease::Needs needs() const;
   void align(Instant now);
@@ -206,6 +221,7 @@ class Instance {
   [[nodiscard]] bool pause(Instant now);       // false: it cannot be, or no longer
   void resume(Instant now);
   void fence(Instant now, const std::string& why = "its lease has run out");
+  [[nodiscard]] bool is_stored_debt_outdated() const;
   void follow_role(Instant now);  // whether it shall be the active one
   void promote(Instant now);
   void start_promote_hook(const Status& saved, Instant now);  // if one waits for that save

@@ -18,12 +18,12 @@ constexpr const char* kPausedText = "paused: its lease has run out";
 
 // The grace period of a member that has failed, and must exit before the next member is promoted.
 Duration fencing_grace(const WorkloadSpec& spec) {
-  return std::min(spec.stop_grace, lease_of(spec));
+  return std::min(failover_grace_of(spec), lease_of(spec));
 }
 
 // A member that is ready hands over in a planned stop, and renews its lease until it has exited.
 Duration demotion_grace(const WorkloadSpec& spec, const InstanceStatus& status) {
-  return status.phase == Phase::Ready ? spec.stop_grace : fencing_grace(spec);
+  return status.phase == Phase::Ready ? stop_grace_of(spec) : fencing_grace(spec);
 }
 
 }  // namespace
@@ -33,7 +33,15 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   assignment_.active = assignment.active;
   assignment_.members = assignment.members;
   assignment_.released = assignment.released;
-  if (assignment.wanted == Wanted::Run) policy_.set_immediate(assignment.spec.restart.immediate);
+  assignment_.is_release_waived = assignment.is_release_waived;
+  if (assignment.wanted == Wanted::Run) {
+    policy_.set_immediate(assignment.spec.restart.immediate);
+    assignment_.spec.stop_grace = assignment.spec.stop_grace;
+    assignment_.spec.await_release = assignment.spec.await_release;
+    assignment_.image_builds = assignment.image_builds;
+    follow_permit(assignment.permit);
+    follow_image(now);
+  }
   if (lease_) lease_->on_assignment(assignment);
   // With takeover, the instance needs its peers after a reboot, so changes to them are stored.
   const bool advertises = spec().without_quorum == WithoutQuorum::Takeover;
@@ -98,8 +106,16 @@ void Instance::owe_release() {
   if (lease_) lease_->owe_release();
 }
 
+void Instance::owe_demote() {
+  if (lease_) lease_->final_demote().owe();
+}
+
 void Instance::cancel_late_release() {
   if (lease_) lease_->cancel_late_release();
+}
+
+void Instance::cancel_late_demote() {
+  if (lease_ && !role_.promoted()) lease_->final_demote().settle();
 }
 
 void Instance::doubt_lease(Instant now) {
@@ -129,30 +145,12 @@ std::string Instance::why_no_lease() const {
   return "waits for its lease" + (refusal.empty() ? "" : ": " + refusal);
 }
 
-std::string Instance::why_not_yet(Instant now) const {
-  if (assignment_.unmanaged) return "is not started while its workload is not managed";
-  for (const std::string& name : spec().uses) {
-    if (!context_.cache.services.services.contains(name))
-      return "waits for service " + name + ": there is none";
-  }
-  // An instance that has already run has its downloads.
-  for (const std::string& name : download_secrets_of(spec())) {
-    if (status_.restarts == 0 && context_.awaited_secrets.contains(name))
-      return "waits for secret " + name;
-  }
-  if (std::string why = files_ ? files_->why_not_ready() : ""; !why.empty()) return why;
-  if (!spec().exclusive) return "";
-  if (!lease_->term().held(now) || context_.masters_have_left) return why_no_lease();
-  if (!spec().floating_address || lease_->term().has_address()) return "";
-  const std::optional<AddressChanged> address = lease_->address();
-  return "waits for its address" + (address ? ": " + address->why : "");
-}
-
 failover::WorkloadLease::Needs Instance::needs() const {
   const bool there = runs() || std::holds_alternative<Launching>(stage_);
   if (spec().exclusive) return {!over(), !over(), there, status_.pid, start_time_, pause_limit()};
   const bool candidate = lease_->shall_be_active() && !assignment_.unmanaged &&
-                         status_.standing == Standing::Standby && status_.phase == Phase::Ready;
+                         status_.standing == Standing::Standby && status_.phase == Phase::Ready &&
+                         !lease_->final_demote().is_pending();
   const bool promoting = status_.standing == Standing::Promoting && !hooks_.any() &&
                          std::holds_alternative<Up>(stage_);
   return {role_.promoted() || candidate,
@@ -187,8 +185,16 @@ void Instance::handle_lease(Instant now) {
   if (!spec().exclusive && is_up() && !is_paused()) follow_role(now);
   if (spec().group) drain_.follow_status(now);
   align(now);
-  if (assignment_.owes_release && !status_.owes_release && !over()) save();
+  if (is_stored_debt_outdated()) save();
   follow_hooks(now);
+}
+
+// The next agent must not repeat a hook that has succeeded, also of an instance that is over.
+bool Instance::is_stored_debt_outdated() const {
+  if (over() && spec().restart.when == RestartWhen::Never)
+    return false;  // its pid says that it ran
+  return (assignment_.owes_release && !lease_->owes_on_release()) ||
+         assignment_.owes_demote != lease_->final_demote().is_owed();
 }
 
 // Returns how long the instance may be paused; 0 if it must be stopped instead. It cannot be paused
@@ -269,7 +275,10 @@ void Instance::follow_role(Instant now) {
 
 void Instance::promote(Instant now) {
   role_.promote(Standing::Promoting, "");
-  if (command_of(spec(), Hook::Promote).empty()) return follow_role(now);
+  if (command_of(spec(), Hook::Promote).empty()) {
+    owe_demote();
+    return follow_role(now);
+  }
   // The lease keeper, which fences the instance if this agent cannot, must know of the promotion
   // before the hook runs. The address is added last.
   failover::WorkloadLease::Needs first = needs();
@@ -284,7 +293,10 @@ void Instance::promote(Instant now) {
 void Instance::start_promote_hook(const Status& saved, Instant now) {
   if (!hooks_.is_held()) return;
   hooks_.drop();
-  if (saved) return begin_hook(Hook::Promote, now + spec().group->timeout, now);
+  if (saved) {
+    owe_demote();
+    return begin_hook(Hook::Promote, now + spec().group->timeout, now);
+  }
   role_.cancel_promotion();  // the hook has not run, so the instance continues as a standby
   role_.mark_unfit("it is not promoted: " + saved.error().text, now);
   save_retry_at_ = std::min(save_retry_at_, role_.deadline());
@@ -309,6 +321,7 @@ void Instance::demote(Instant now) {
 }
 
 void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now) {
+  if (hook == Hook::Demote && failure.empty()) lease_->final_demote().settle();
   if (auto* ending = std::get_if<Ending>(&stage_)) {
     ending->remark = failure;
     // Unless the instance has become a standby, it keeps its lease until it has exited.

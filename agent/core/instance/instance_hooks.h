@@ -7,10 +7,18 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "agent/core/instance_effects.h"
 
 namespace muster::agent {
+
+inline constexpr Duration kHookRetryAfter = std::chrono::seconds(5);
+
+[[nodiscard]] std::string failure_of(const HookEnded& event);  // empty if the hook has succeeded
+[[nodiscard]] std::string failure_text(Hook hook, const std::string& failure);  // for people
+// Whether a demote or onRelease that has failed is run again, because a successor waits for it.
+[[nodiscard]] bool repeats_release(const rpc::Assignment& assignment);
 
 class InstanceHooks {
  public:
@@ -23,6 +31,7 @@ class InstanceHooks {
   // Reserves a promote hook that must not start before StoredInstance::may_be_active is stored.
   void hold_promote(Instant until) { running_ = Running{Hook::Promote, ++last_, until, false}; }
   void drop();  // kills the running hook
+  void take_over(InstanceHooks& other) { running_ = std::exchange(other.running_, std::nullopt); }
 
   [[nodiscard]] bool any() const { return running_.has_value(); }
   [[nodiscard]] bool is(Hook hook) const { return running_ && running_->hook == hook; }

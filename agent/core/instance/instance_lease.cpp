@@ -16,13 +16,14 @@ bool may_use_failsafe(const WorkloadSpec& spec) {
 }  // namespace
 
 InstanceLease::InstanceLease(InstanceContext& context, const rpc::Assignment& assignment,
-                             InstanceStatus& status, AddressHooks::Environment environment)
+                             InstanceStatus& status, const AddressHooks::Environment& environment)
     : context_(context),
       assignment_(assignment),
       status_(status),
       lease_(assignment.instance, lease_of(assignment.spec)),
       failsafe_(assignment.instance, lease_of(assignment.spec), context.started),
-      hooks_(context, assignment, std::move(environment)) {
+      hooks_(context, assignment, environment),
+      demote_(context, assignment, environment) {
   if (assignment.spec.without_quorum == WithoutQuorum::Takeover)
     takeover_.emplace(assignment.instance, lease_of(assignment.spec));
 }
@@ -93,16 +94,21 @@ void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, I
   const bool runs_promote =
       promoted && assignment_.spec.group && !assignment_.spec.group->promote.empty();
   hooks_.follow(needs.address && !probes_first, runs_promote, lease_, now);
+  // In failsafe mode another member may be active unnoticed.
+  const bool has_no_rival = is_proven || assignment_.spec.without_quorum != WithoutQuorum::Stay;
+  // After a failed promotion, the hook keeps the lease from others only while the member is unfit.
+  const bool is_awaited = !assignment_.is_release_waived || status_.standing == Standing::Unfit;
+  demote_.follow(!promoted || lease_.lapses(), lease_.held(now) && has_no_rival && is_awaited, now);
   const std::ptrdiff_t after_hooks = std::ssize(effects);
   needs.frozen = is_frozen();
-  needs.hook = hooks_.running();
+  needs.hook = hooks_.running() || demote_.runs_under_lease();
   if (needs.hook) needs.pause = Duration{0};
   needs.address = probes_first || (needs.address && hooks_.acquired());
   using Detection = HoldAddress::Detection;
   needs.detection = probes_first            ? Detection::Only
                     : is_proven || has_hook ? Detection::Delays
                                             : Detection::Decides;
-  needs.lease = needs.lease || hooks_.releasing();
+  needs.lease = needs.lease || hooks_.releasing() || demote_.runs_under_lease();
   if (has_active(assignment_.spec)) needs.promised_until = failsafe_.promised_until();
   for (failover::LeaseEffect& effect : lease_.align(needs, assignment_.spec, now)) {
     std::visit([&](auto& what) { effects.emplace_back(std::move(what)); }, effect);
@@ -151,9 +157,11 @@ void InstanceLease::report(bool promoted, Instant now) {
   status_.address_conflict = lease_.address_conflict();
   status_.follows = failsafe_.follows();
   status_.took_over = shall_be_active() && !assignment_.active && lease_.has_address();
-  status_.owes_release = hooks_.owes_release();
-  status_.release_failure = hooks_.release_failure();
-  const std::string failure = hooks_.take_new_failure();
+  status_.owes_release = hooks_.owes_release() || demote_.is_owed();
+  status_.release_failure =
+      demote_.failure().empty() ? hooks_.release_failure() : demote_.failure();
+  std::string failure = demote_.take_new_failure();
+  if (failure.empty()) failure = hooks_.take_new_failure();
   if (!failure.empty()) status_.why = failure;
   const bool alone = lease_.held(now) && !lease_.rests_on_coordinator() && lease_.token() != 0 &&
                      context_.alone_since != kNever && context_.alone_since != context_.started;
@@ -171,8 +179,8 @@ std::optional<AddressChanged> InstanceLease::address() const {
 }
 
 Instant InstanceLease::deadline() const {
-  return std::min({lease_.deadline(), failsafe_.deadline(), hooks_.deadline(), notice_.deadline(),
-                   takeover_ ? takeover_->deadline() : kNever,
+  return std::min({lease_.deadline(), failsafe_.deadline(), hooks_.deadline(), demote_.deadline(),
+                   notice_.deadline(), takeover_ ? takeover_->deadline() : kNever,
                    lease_.paused() ? kNever : thaw_by_});
 }
 

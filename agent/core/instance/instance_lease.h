@@ -1,5 +1,5 @@
 // Manages the lease of one instance, and everything that extends the lease or depends on it:
-// failsafe mode, the takeover of the floating IP, and the hooks for that address.
+// failsafe mode, the takeover of the floating IP, and the hooks that acquire and release it all.
 //
 // A core; owned by Instance, which states what it needs, and pauses or stops its own processes.
 #pragma once
@@ -8,6 +8,7 @@
 #include <string>
 
 #include "agent/core/instance/address_hooks.h"
+#include "agent/core/instance/final_demote.h"
 #include "agent/core/instance_effects.h"
 #include "failover/leases/address_takeover.h"
 #include "failover/leases/failsafe.h"
@@ -20,17 +21,22 @@ class InstanceLease {
  public:
   // Pre: the references outlive this object, and lease_of() the spec is not 0.
   InstanceLease(InstanceContext& context, const rpc::Assignment& assignment, InstanceStatus& status,
-                AddressHooks::Environment environment);
+                const AddressHooks::Environment& environment);
 
   // Call if the instance was active, or ran as an exclusive instance, under an earlier agent.
   void adopt(const std::optional<failover::ResumedGuard>& guard);
   // Call if the instance had its floating IPs before this node restarted.
   void owe_release() { hooks_.adopt(); }
   void cancel_late_release() { hooks_.cancel_late_release(); }
+  [[nodiscard]] FinalDemote& final_demote() { return demote_; }
+  [[nodiscard]] const FinalDemote& final_demote() const { return demote_; }
+  [[nodiscard]] bool owes_on_release() const { return hooks_.owes_release(); }
   void on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
   void on_assignment(const rpc::Assignment& assignment);  // from a coordinator
   void on(const gossip::LeaseMessage& message, bool promoted, Instant now);
-  [[nodiscard]] bool on(const HookEnded& event, Instant now) { return hooks_.on(event, now); }
+  [[nodiscard]] bool on(const HookEnded& event, Instant now) {
+    return hooks_.on(event, now) || demote_.on(event, now);
+  }
 
   // Renews the lease without the coordinator, if that is allowed and due. `serves` is true if the
   // process runs and is not being stopped.
@@ -54,8 +60,12 @@ class InstanceLease {
   }
   [[nodiscard]] std::optional<AddressChanged> address() const;  // see WorkloadLease::address()
   [[nodiscard]] bool runs_hook() const { return hooks_.running(); }
-  [[nodiscard]] bool runs_any_hook() const { return hooks_.any(); }  // also without the lease
-  [[nodiscard]] bool is_releasing() const { return hooks_.releasing() || hooks_.is_late(); }
+  [[nodiscard]] bool runs_any_hook() const {
+    return hooks_.any() || demote_.runs();
+  }  // also without the lease
+  [[nodiscard]] bool is_releasing() const {
+    return hooks_.releasing() || hooks_.is_late() || demote_.runs();
+  }
 
  private:
   [[nodiscard]] bool is_frozen() const { return thaw_by_ != kNever; }
@@ -70,6 +80,7 @@ class InstanceLease {
   failover::Failsafe failsafe_;
   std::optional<failover::AddressTakeover> takeover_;
   AddressHooks hooks_;
+  FinalDemote demote_;
   failover::ReleaseNotice notice_{assignment_.instance};
   Instant thaw_by_ = kNever;  // set while the processes are frozen
 };

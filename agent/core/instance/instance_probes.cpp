@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/hosts.h"
+#include "base/model/fitness.h"
 #include "workloads/spec/container.h"
 
 namespace muster::agent {
@@ -30,6 +31,12 @@ using health::ProbeRole;
 
 }  // namespace
 
+Duration start_allowance(const rpc::Assignment& assignment) {
+  constexpr std::uint32_t kDoublingsMax = 10;
+  return first_start_allowance(assignment.spec) *
+         (1 << std::min(assignment.broken_starts, kDoublingsMax));
+}
+
 std::optional<InstanceProbes::Probe>& InstanceProbes::probe_of(ProbeRole role) {
   return role == ProbeRole::Startup    ? startup_
          : role == ProbeRole::Liveness ? liveness_
@@ -53,6 +60,7 @@ void InstanceProbes::create_probe(const ProbeSpec& spec, ProbeRole role, Instant
 void InstanceProbes::drop_fatal() {
   startup_.reset();
   liveness_.reset();
+  awaits_liveness_ = false;
 }
 
 void InstanceProbes::drop() {
@@ -72,6 +80,9 @@ void InstanceProbes::begin(Instant since, bool adopted, Instant now) {
     return create_probe(*startup, ProbeRole::Startup, since);
   }
   begin_after_startup(adopted ? now : since, adopted);
+  const Instant start_ends = (adopted ? since : now) + start_allowance(assignment_);
+  awaits_liveness_ = !started_ && now < start_ends;
+  if (awaits_liveness_) liveness_->probe.allow_start(start_ends, now);
 }
 
 void InstanceProbes::begin_after_startup(Instant since, bool adopted) {
@@ -145,8 +156,9 @@ std::string InstanceProbes::why_unready(const InstanceStatus& status, bool up) c
   if (status.phase != Phase::Running) return "";
   if (status.excluded != Excluded::No) return exclusion_.why;
   if (starting()) {
-    const bool has_answer = !startup_->answer.empty() && up;
-    return has_answer ? "startup probe: " + startup_->answer : "";
+    const std::string& answer = (startup_ ? startup_ : liveness_)->answer;
+    if (answer.empty() || !up) return "";
+    return (startup_ ? "startup probe: " : "liveness probe: ") + answer;
   }
   return readiness_ ? readiness_->answer : "";
 }
@@ -223,6 +235,10 @@ std::vector<InstanceProbes::Action> InstanceProbes::take_actions(ProbeRole role,
     actions.emplace_back(RunProbe{
         assignment_.instance, role, entry.asked, start.give_up_at - now, entry.resolved, {}, {}});
   }
+  // A probe that cannot be run must not keep the instance from its clients.
+  const bool ends_start = entry.probe.has_passed() || entry.result == CheckResult::NotMade;
+  if (role == ProbeRole::Liveness && ends_start && std::exchange(awaits_liveness_, false))
+    actions.emplace_back(Verdict{role, true, "", {}});
   return actions;
 }
 

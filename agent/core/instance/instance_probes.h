@@ -17,6 +17,9 @@
 
 namespace muster::agent {
 
+// first_start_allowance(), doubled for each start in a row that was broken off.
+[[nodiscard]] Duration start_allowance(const rpc::Assignment& assignment);
+
 class InstanceProbes {
  public:
   struct Verdict {
@@ -35,7 +38,8 @@ class InstanceProbes {
   // Starts the probes for a process that was started at `since`. `adopted` is true if the process
   // was already running, for example under an earlier agent.
   void begin(Instant since, bool adopted, Instant now);
-  // Whether the current process has passed its startup probe. drop() and begin() keep this.
+  // Whether the current process has passed its startup probe or, within start_allowance(), its
+  // liveness probe. drop() and begin() keep this.
   void set_started(bool started) { started_ = started; }
   [[nodiscard]] bool has_started() const { return started_; }
   void begin_after_startup(Instant since, bool adopted);
@@ -57,7 +61,12 @@ class InstanceProbes {
   // If `ending` is true, only the readiness probe still runs.
   [[nodiscard]] Instant deadline(bool ending) const;
 
-  [[nodiscard]] bool starting() const { return startup_ && !startup_->probe.passing(); }
+  [[nodiscard]] bool starting() const {
+    return startup_ && !startup_->probe.passing() ? true : awaits_liveness_ && !readiness_;
+  }
+  [[nodiscard]] bool is_start_overdue() const {
+    return awaits_liveness_ && !liveness_->probe.passing();
+  }
   [[nodiscard]] bool has_readiness() const { return readiness_.has_value(); }
   [[nodiscard]] bool was_alive() const { return !liveness_ || liveness_->probe.has_passed(); }
   // When the last completed readiness probe was started, if it passed; otherwise Instant::min().
@@ -111,6 +120,7 @@ class InstanceProbes {
   std::optional<Probe> liveness_;
   std::optional<Probe> readiness_;
   bool started_ = false;
+  bool awaits_liveness_ = false;  // its first pass, which is a Verdict
   bool is_readiness_held_ = false;
   Exclusion exclusion_;
   // Counts across restarts of the process, so that a result for an earlier process is recognized.

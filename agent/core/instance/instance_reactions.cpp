@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/core/instance/instance.h"
+#include "base/quantity.h"
 
 namespace muster::agent {
 
@@ -98,14 +99,22 @@ void Instance::on_verdict(const InstanceProbes::Verdict& verdict, Instant now) {
   }
   if (!passing && runs()) {
     served_ = served_ && probes_.was_alive();
-    return kill_for_restart(grace != Duration{0} ? grace : spec().stop_grace,
-                            std::string(to_text(role)) + " probe failed: " + answer, now);
+    std::string why = std::string(to_text(role)) + " probe failed: " + answer;
+    if (probes_.is_start_overdue()) {
+      why += "; it had not passed once in " + duration_text(start_allowance(assignment_));
+      ++assignment_.broken_starts;
+    }
+    const Duration usual =
+        role_.promoted() || spec().exclusive ? failover_grace_of(spec()) : stop_grace();
+    return kill_for_restart(grace != Duration{0} ? grace : usual, why, now);
   }
-  if (role != health::ProbeRole::Startup || !is_up()) return;
+  if (!passing || !is_up()) return;
   probes_.set_started(true);
+  assignment_.broken_starts = 0;
   save();
-  probes_.begin_after_startup(started_at_, false);
-  if (!probes_.has_readiness()) enter(Up{}, Phase::Ready, "", now);
+  if (role == health::ProbeRole::Startup) probes_.begin_after_startup(started_at_, false);
+  if (!probes_.has_readiness() && status_.phase == Phase::Running)
+    enter(Up{}, Phase::Ready, "", now);
 }
 
 // --- hooks ---
@@ -138,7 +147,7 @@ void Instance::on_hook_ended(Hook hook, const std::string& failure, Instant now)
     if (auto* ending = std::get_if<Ending>(&stage_)) ending->remark = failure;
     return signal(Signal::Terminate);
   }
-  if (!failure.empty()) return kill_for_restart(spec().stop_grace, failure, now);
+  if (!failure.empty()) return kill_for_restart(stop_grace(), failure, now);
   post_start_due_ = false;
   save();
   serve(now);

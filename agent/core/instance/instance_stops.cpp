@@ -16,13 +16,29 @@ Duration sigterm_reserve(Duration grace) {
 
 }  // namespace
 
+Duration Instance::stop_grace() const {
+  const std::optional<Duration> own = exit_wait_.own_timeout();
+  return own && !spec().stop_grace && spec().unit.empty() ? *own : stop_grace_of(spec());
+}
+
+// systemd gives a unit its time for ExecStop=, again after SIGTERM, and again for ExecStopPost=.
+Duration Instance::longest_stop() const {
+  const Duration of_unit =
+      spec().unit.empty() ? Duration{0} : 3 * exit_wait_.own_timeout().value_or(kDefaultStopGrace);
+  const Duration of_demote = spec().group ? spec().group->timeout : Duration{0};
+  return drain_of(spec()) + stop_grace() + of_unit + of_demote;
+}
+
 void Instance::begin_planned_stop(const std::string& why, Instant now) {
-  Ending next{.kill_at = now + spec().stop_grace, .kill_reason = why, .planned = !why.empty()};
+  Ending next{.kill_at = now + stop_grace(),
+              .kill_reason = why,
+              .planned = !why.empty(),
+              .grace = stop_grace()};
   const auto* before = std::get_if<Ending>(&stage_);
   const bool is_signalled = before != nullptr && !before->draining && !hooks_.any();
   // An unready instance with a lease is not drained, so that its successor does not have to wait.
   next.drain = before == nullptr ? drain_.make_request(served_ && !lease_) : before->drain;
-  next.drain_by = before == nullptr ? next.kill_at : before->drain_by;
+  next.drain_by = before == nullptr ? now + request_grace_of(spec()) : before->drain_by;
   const Instant kill_at = next.kill_at;
   enter(std::move(next), why.empty() ? Phase::Stopping : Phase::Running, why, now);
   is_signalled ? signal(Signal::Terminate) : terminate(kill_at, now);

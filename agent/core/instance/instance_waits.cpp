@@ -8,6 +8,8 @@
 namespace muster::agent {
 namespace {
 
+constexpr Duration kKillRepeat = std::chrono::seconds(1);
+
 // Returns whether the service has a ready endpoint of `workload`; nothing if it has no endpoint of
 // that workload. An empty `workload` matches any.
 std::optional<bool> is_served(const discovery::ServiceList& list, const Service& service,
@@ -32,6 +34,21 @@ bool is_workload_down(const discovery::ServiceList& list, const std::string& wor
 }
 
 }  // namespace
+
+void Instance::kill_overdue(Ending& ending, Instant now) {
+  ending.kill_at = now + kKillRepeat;  // a process in uninterruptible sleep takes its time
+  const Duration grace = std::exchange(ending.grace, Duration{0});
+  if (!ending.fenced && spec().unit.empty()) note_kill(grace, now);  // a unit has its own time
+  hooks_.drop();
+  signal(Signal::Kill);
+}
+
+// The next change of the status reports it.
+void Instance::note_kill(Duration after, Instant now) {
+  if (after == Duration{0}) return;
+  status_.killed_at = context_.wall.wall_at(now);
+  status_.killed_after = std::chrono::round<std::chrono::milliseconds>(after);
+}
 
 void Instance::on(const ProcessKilled& event, Instant now) {
   if (std::holds_alternative<Ending>(stage_) && event.pid == status_.pid) exit_wait_.begin(now);
@@ -70,7 +87,7 @@ void Instance::tick_end(Instant now) {
 
 // The driver first reports the end, as after any stop.
 void Instance::start_stopped(Instant now) {
-  Ending ending{now + spec().stop_grace, "nobody has started it again"};
+  Ending ending{now + stop_grace(), "nobody has started it again"};
   ending.planned = true;
   enter(ending, Phase::Starting, ending.kill_reason, now);
   signal(Signal::Terminate);

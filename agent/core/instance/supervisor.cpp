@@ -30,6 +30,18 @@ bool owes_release(const workloads::StoredInstance& stored) {
          (stored.assignment.owes_release || (spec.exclusive ? ran : stored.assignment.active));
 }
 
+// It was promoted in this boot, and its demote has not succeeded.
+bool owes_demote(const workloads::StoredInstance& stored) {
+  return stored.may_be_active || stored.assignment.owes_demote;
+}
+
+// It runs once, and its process may have run.
+bool has_had_its_run(const workloads::StoredInstance& stored) {
+  return stored.assignment.spec.restart.when == RestartWhen::Never &&
+         (stored.pid != 0 || stored.ran_before_reboot ||
+          stored.assignment.permit == StartPermit::Given);
+}
+
 }  // namespace
 
 Supervisor::Supervisor(std::string cluster, NodeName node, std::string address,
@@ -47,8 +59,7 @@ Supervisor::Supervisor(std::string cluster, NodeName node, std::string address,
       std::optional<failover::ResumedGuard> guard;
       if (found.guarded_until) guard = {*found.guarded_until, found.pause_token};
       instances_.try_emplace(id, context_, found.stored, found.age, guard, now);
-    } else if ((found.stored.pid != 0 || found.stored.ran_before_reboot) &&
-               found.stored.assignment.spec.restart.when == RestartWhen::Never) {
+    } else if (has_had_its_run(found.stored)) {
       instances_.try_emplace(id, context_, found.stored, Instance::Ended{}, now);
     } else {
       remembered_[id] = found.stored;
@@ -94,16 +105,19 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
     }
     const auto known = remembered_.find(item.instance);
     const std::uint32_t restarts = known == remembered_.end() ? 0 : known->second.restarts + 1;
-    instances_.try_emplace(item.instance, context_, item, restarts, now);
+    // An attempt is stored before it asks for its permit. So this node has lost its record.
+    add(item, restarts, known == remembered_.end() && item.permit == StartPermit::Given, now);
   }
   for (const auto& [id, stored] : std::exchange(remembered_, {})) {
-    if (owes_release(stored)) {  // one that is not wanted any more is stopped before it starts
+    if (owes_release(stored) ||
+        owes_demote(stored)) {  // one that is not wanted any more is stopped before it starts
       rpc::Assignment former = stored.assignment;
       former.active = false;
       Instance& instance =
           instances_.try_emplace(id, context_, std::move(former), stored.restarts, now)
               .first->second;
-      instance.owe_release();
+      if (owes_release(stored)) instance.owe_release();
+      if (owes_demote(stored)) instance.owe_demote();
       if (stopped.contains(id)) instance.stop(now);
     }
     if (!instances_.contains(id)) effects_.emplace_back(ForgetStored{id});
@@ -113,6 +127,15 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
     changed(instance, now);
   }
   sweep(now);
+}
+
+Instance& Supervisor::add(const rpc::Assignment& item, std::uint32_t restarts, bool may_have_begun,
+                          Instant now) {
+  if (!may_have_begun)
+    return instances_.try_emplace(item.instance, context_, item, restarts, now).first->second;
+  const workloads::StoredInstance stored{item};
+  return instances_.try_emplace(item.instance, context_, stored, Instance::Ended{}, now)
+      .first->second;
 }
 
 void Supervisor::on_exclusions(const Exclusions& exclusions, Instant now) {
@@ -175,10 +198,11 @@ void Supervisor::sweep(Instant now) {
     }
     const auto due = due_of_.extract(id);
     due_.erase({due.mapped(), id});
+    const bool may_have_begun = it->second.permit() == StartPermit::Given;
     it = instances_.erase(it);
     const auto again = wanted_again_.extract(id);
     if (is_listed) {
-      changed(instances_.try_emplace(id, context_, again.mapped(), 0U, now).first->second, now);
+      changed(add(again.mapped(), 0, may_have_begun, now), now);
     } else {
       effects_.emplace_back(ForgetStored{id});
     }
@@ -192,7 +216,7 @@ Instant Supervisor::stop_all(Instant now) {
   for (auto& [id, instance] : instances_) {
     instance.stop(now);
     changed(instance, now);
-    slowest = std::max(slowest, drain_of(instance.spec()) + instance.spec().stop_grace);
+    slowest = std::max(slowest, instance.longest_stop());
     if (instance.awaited_drain() != nullptr) slowest = std::max(slowest, instance.kill_at() - now);
   }
   return now + slowest;
@@ -261,6 +285,8 @@ void Supervisor::on(const ProcessStarted& event, Instant now) { tell(event, now)
 void Supervisor::on(const ProcessNotStarted& event, Instant now) { tell(filtered(event), now); }
 void Supervisor::on(const ProcessChanged& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProcessKilled& event, Instant now) { tell(event, now); }
+void Supervisor::on(const ProcessDescribed& event, Instant now) { tell(event, now); }
+void Supervisor::on(const ProcessEscaped& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProcessExited& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProbeEnded& event, Instant now) { tell(filtered(event), now, late(now)); }
 void Supervisor::on(const HookEnded& event, Instant now) { tell(filtered(event), now); }
@@ -310,8 +336,7 @@ void Supervisor::start_alone(Instant now) {
       ++it;
       continue;
     }
-    const bool owes = owes_release(it->second);
-    rpc::Assignment assignment = std::move(it->second.assignment);
+    rpc::Assignment assignment = it->second.assignment;
     if (!assignment.address.empty() && assignment.address != context_.address)
       stranded_.insert(it->first);
     assignment.active = false;
@@ -320,7 +345,8 @@ void Supervisor::start_alone(Instant now) {
     Instance& instance =
         instances_.try_emplace(it->first, context_, std::move(assignment), restarts, now)
             .first->second;
-    if (owes) instance.owe_release();
+    if (owes_release(it->second)) instance.owe_release();
+    if (owes_demote(it->second)) instance.owe_demote();
     changed(instance, now);
     it = remembered_.erase(it);
   }
@@ -336,7 +362,9 @@ void Supervisor::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Insta
     for (auto& [id, other] : instances_) {
       if (other.spec().name != found->second.spec().name) continue;
       other.cancel_late_release();
-      if (id != found->first) changed(other, now);
+      if (id == found->first) continue;
+      other.cancel_late_demote();
+      changed(other, now);
     }
   }
   changed(found->second, now);

@@ -58,6 +58,8 @@ class Supervisor {
   void on(const ProcessNotStarted& event, Instant now);
   void on(const ProcessChanged& event, Instant now);
   void on(const ProcessKilled& event, Instant now);
+  void on(const ProcessDescribed& event, Instant now);
+  void on(const ProcessEscaped& event, Instant now);
   void on(const ProcessExited& event, Instant now);
   void on(const ProbeEnded& event, Instant now);
   void set_busy_percent(std::uint32_t percent) { context_.busy.set_percent(percent); }
@@ -93,6 +95,9 @@ class Supervisor {
   [[nodiscard]] bool unsaved() const;  // some state could not be written
 
  private:
+  // An attempt of a job that `may_have_begun` is reported as ended, and not started.
+  Instance& add(const rpc::Assignment& item, std::uint32_t restarts, bool may_have_begun,
+                Instant now);
   // One that has changed, or may have.
   void changed(Instance& instance, Instant now);
   void note_drain(const Instance& instance);

@@ -1,6 +1,7 @@
 #include "agent/core/master/command_preparation.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/model/floating_ip.h"
@@ -34,6 +35,26 @@ Status check_needs(const ClusterState& state, const std::string& file,
                                     std::string(missing->argument) + ": put that first");
   }
   return {};
+}
+
+// A put replaces the whole set, which surprises those who name only the file that has changed.
+Status check_files_kept(const ClusterState& state, const PutConfig& put) {
+  constexpr std::size_t kNamedMax = 10;
+  const auto set = state.sets.find(put.name);
+  if (set == state.sets.end() || put.name == kAlertsSet) return {};  // that is one file
+  if (put.expected && *put.expected != set->second.versions.back().version)
+    return {};  // fails anyway
+  std::set<std::string_view> given;
+  for (const PutFile& file : put.files) given.insert(file.name);
+  std::string names;
+  std::size_t missing = 0;
+  for (const auto& [name, sha256] : set->second.versions.back().files) {
+    if (!given.contains(name) && ++missing <= kNamedMax) names += (missing == 1 ? "" : ", ") + name;
+  }
+  if (missing == 0) return {};
+  if (missing > kNamedMax) names += " and " + std::to_string(missing - kNamedMax) + " more";
+  return fail(Code::Conflict, "the config set " + put.name + " would lose " + names +
+                                  ": put all of its files, or confirm that with --prune (?prune)");
 }
 
 Status place_recurring_silence(SilenceRecord& silence, const alerting::AlertingConfig& config,
@@ -132,15 +153,25 @@ Result<SharedConfig> readable_by_all(const ClusterState& state, SharedConfig con
   return config;
 }
 
-// Replaces the values that an older master stores as the default with that default.
-void drop_newer_values(WorkloadSpec& spec, std::uint32_t version) {
+void drop_newer_values_of(WorkloadSpec& spec, std::uint32_t version) {
   if (version < kRelease0_11) spec.restart.immediate = Switch::Default;
+  if (version >= kRelease0_13) return;
+  if (spec.await_release == false) spec.await_release.reset();
+  if (spec.job && spec.job->retries == kFormerRetries) spec.job->retries.reset();
+  if (spec.stop_grace == kFormerStopGrace) spec.stop_grace.reset();
   if (version >= kRelease0_12) return;
   if (spec.restart.elsewhere == true) spec.restart.elsewhere.reset();
   if (spec.on_return == OnReturn::KeepReplacement) spec.on_return.reset();
 }
 
 }  // namespace
+
+void drop_newer_values(CommandBody& body, std::uint32_t version) {
+  if (auto* put = get_if<PutWorkload>(&body)) drop_newer_values_of(put->spec, version);
+  if (auto* manifest = get_if<ApplyManifest>(&body)) {
+    for (PutWorkload& put : manifest->workloads) drop_newer_values_of(put.spec, version);
+  }
+}
 
 PutConfig alerts_as_set(const ClusterState& state, const std::string& text) {
   const auto& sets = state.sets;
@@ -175,10 +206,7 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
   }
   if (Status ok = check_readable(command.body, common); !ok) return ok;
   // An older master would drop these fields, and its state would then differ.
-  if (auto* put = get_if<PutWorkload>(&command.body)) drop_newer_values(put->spec, common.version);
-  if (auto* edited = get_if<ApplyManifest>(&command.body)) {
-    for (PutWorkload& put : edited->workloads) drop_newer_values(put.spec, common.version);
-  }
+  drop_newer_values(command.body, common.version);
   if (auto* ping = get_if<PingCheck>(&command.body); ping && common.version < kRelease0_11)
     ping->age = {};
   if (Status ok = prepare_configuration(command, common.version); !ok) return ok;
@@ -279,9 +307,11 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
         Code::InvalidArgument,
         "only the config set agents has a canary: others are rolled out one instance at a time");
   }
+  const bool keeps_files = std::exchange(put.keeps_files, false);
   if (put.like) put.files.clear();
   if (put.like) return {};
   if (Status ok = check_files(put.files); !ok) return ok;
+  if (Status ok = keeps_files ? check_files_kept(context_.state, put) : Status(); !ok) return ok;
   if (!are_small(put.files)) {
     if (is_builtin_set(put.name)) {
       return fail(

@@ -50,4 +50,7 @@ class CommandPreparation {
 // Wraps the alerting configuration as the next version of its config set.
 [[nodiscard]] PutConfig alerts_as_set(const ClusterState& state, const std::string& text);
 
+// Replaces the values that a master of this version stores as the default with that default.
+void drop_newer_values(CommandBody& body, std::uint32_t version);
+
 }  // namespace muster::agent

@@ -5,6 +5,7 @@
 #include "agent/api/command_kinds.h"
 #include "agent/api/transfer_time.h"
 #include "agent/core/common_version.h"
+#include "agent/core/master/command_preparation.h"
 #include "agent/core/master/master.h"
 
 namespace muster::agent {
@@ -16,9 +17,9 @@ bool is_coordinator(const Master* master) { return master != nullptr && master->
 
 }  // namespace
 
-void ClientRequests::forward(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame,
+void ClientRequests::forward(std::uint64_t id, std::uint64_t request, rpc::Frame frame,
                              Duration timeout, Instant now) {
-  const auto* write = get_if<rpc::Write>(&frame);
+  auto* write = get_if<rpc::Write>(&frame);
   if (write != nullptr && session_.registered()) {
     const health::Member* peer = members_.find(session_.coordinator());
     const CommonVersion common{session_.peer_reads(), session_.coordinator(),
@@ -26,6 +27,7 @@ void ClientRequests::forward(std::uint64_t id, std::uint64_t request, const rpc:
     if (const Status ok = check_readable(write->command.body, common); !ok) {
       return effects_.push(WriteDone{request, tl::unexpected(ok.error())});
     }
+    drop_newer_values(write->command.body, common.version);
   }
   if (session_.send(frame)) return questions_.sent(id, request, frame, now + timeout);
   if (holds_alternative<rpc::Read>(frame)) return effects_.push(ReadDone{request, 503, ""});

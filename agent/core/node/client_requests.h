@@ -59,7 +59,7 @@ class ClientRequests {
 
  private:
   // Sends `frame`, which carries `id`, to a coordinator on another node.
-  void forward(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame, Duration timeout,
+  void forward(std::uint64_t id, std::uint64_t request, rpc::Frame frame, Duration timeout,
                Instant now);
 
   NodeName self_;

@@ -179,6 +179,8 @@ class Node {
   }
   void on(const ProcessChanged& event, Instant now) { supervisor_.on(event, now); }
   void on(const ProcessKilled& event, Instant now) { supervisor_.on(event, now); }
+  void on(const ProcessDescribed& event, Instant now) { supervisor_.on(event, now); }
+  void on(const ProcessEscaped& event, Instant now) { supervisor_.on(event, now); }
   void on(const ProcessExited& event, Instant now) { supervisor_.on(event, now); }
   void on(const ProbeEnded& event, Instant now) { supervisor_.on(event, now); }
   void on(const HookEnded& event, Instant now) { supervisor_.on(event, now); }

@@ -90,8 +90,9 @@ void Shutdown::repeat_notice() {
 
 Shutdown::Step Shutdown::step(const Master* master, Instant now) {
   if (!pending_ || effects_.halted()) return Step::None;
-  if (leaving_) {  // leave gossip last: a node that has left gets no drain confirmations
-    if (!supervisor_.drains().empty()) return Step::None;
+  if (leaving_) {  // leave gossip last: a node that has left gets no drain confirmations or leases
+    if (!supervisor_.drains().empty() || (!supervisor_.idle() && now < pending_->by))
+      return Step::None;
     pending_.reset();
     swim_.leave(now);
     return Step::Advanced;
@@ -114,11 +115,12 @@ Shutdown::Step Shutdown::step(const Master* master, Instant now) {
 
 void Shutdown::leave(Instant now) {
   leaving_ = true;
-  pending_ = Pending{{}, true, kNever, kNever};
   effects_.push(Notice{Level::Info, "leaving: stopping workloads and notifying the other nodes"});
   // No one would supervise a process that outlives this agent, so wait until the slowest instance
   // has exited or was killed.
-  leave_by_ = supervisor_.stop_all(now) + kLeaveTimeout;
+  const Instant stopped_by = supervisor_.stop_all(now);
+  pending_ = Pending{{}, true, session_.registered() ? stopped_by : now, kNever};
+  leave_by_ = stopped_by + kLeaveTimeout;
 }
 
 void Shutdown::finish_leaving(Instant now) {
@@ -129,6 +131,7 @@ void Shutdown::finish_leaving(Instant now) {
 
 Instant Shutdown::deadline() const {
   if (!pending_) return leave_by_;
+  if (leaving_ && !supervisor_.drains().empty()) return leave_by_;
   return std::min({leave_by_, pending_->by, pending_->alone_by, pending_->lead_by});
 }
 

@@ -10,11 +10,10 @@
 
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
-#include "base/hosts.h"
-#include "base/outages.h"
 #include "base/percent.h"
 #include "base/text.h"
 #include "workloads/process/posix_limits.h"
+#include "workloads/process/posix_machine.h"
 #include "workloads/process/posix_proc.h"
 #include "workloads/spec/container.h"
 
@@ -30,21 +29,25 @@ constexpr Duration kExitQueryDelay = std::chrono::milliseconds(50);
 constexpr Duration kExitQueryDelayMax = std::chrono::seconds(2);
 constexpr int kExitQueriesMax = 20;  // half a minute, plus the time that podman takes
 constexpr Duration kExitQueryTimeout = std::chrono::seconds(5);
-constexpr Duration kReconnectIntervalMin =
-    std::chrono::seconds(8);  // covers two inspections in a row
 
 std::string path_of(const std::string& container, const std::string& what = "") {
   return "/containers/" + container + what;
 }
 
 PodmanQuestion removal_of(const std::string& container) {
-  // Also removes the image's volumes. podman documents the parameter `v`, but reads `volumes`.
+  // Also removes the volumes without a name. podman documents the parameter `v`, but reads
+  // `volumes`.
   return {"DELETE", path_of(container, "?force=true&timeout=0&v=true&volumes=true")};
 }
 
 std::string token_of(const StartProcess& order) {
   const auto token = order.env.find("MUSTER_FENCING_TOKEN");
   return token == order.env.end() ? "" : token->second;
+}
+
+ImageBuild build_of(const WorkloadSpec& spec, const workloads::Image& image) {
+  return {workloads::machine(), image.id, image.digest,
+          !workloads::volumes_to_keep(spec, image.volumes).empty()};
 }
 
 // Bypasses podman, which may hang. False if this is not permitted, or `signal` is not a number.
@@ -69,16 +72,10 @@ AsioContainers::AsioContainers(asio::io_context& io, const WorkloadContext& cont
       launcher_(context.launcher),
       network_(io, podman_, std::move(serve_names)),
       address_(context.address),
+      claims_(context.data_dir + "/volume-claims",
+              [](const std::string& text) { say(Level::Warning, text); }),
       outputs_(outputs),
       happened_(std::move(happened)) {}
-
-template <class Then>
-auto AsioContainers::if_current(const Entry& entry, Then then) {
-  return [this, id = entry.id, run = entry.run, then = std::move(then)](const auto&... given) {
-    const auto found = entries_.find(id);
-    if (found != entries_.end() && found->second.run == run) then(found->second, given...);
-  };
-}
 
 void AsioContainers::ask(const Entry& entry, PodmanQuestion question, Step step) {
   podman_.ask(std::move(question),
@@ -103,6 +100,7 @@ AsioContainers::Entry& AsioContainers::add(InstanceId id, const WorkloadSpec& sp
   entry.run = ++last_run_;
   entry.spec = spec;
   entry.name = name_of(id, spec.name);
+  entry.traits.instance = id;
   entry.mark = {agent_, cluster_, spec.name, id, ""};
   return entries_.insert_or_assign(id, std::move(entry)).first->second;
 }
@@ -129,18 +127,31 @@ void AsioContainers::start(const Permitted<StartProcess>& permitted) {
   entry.env.emplace("MUSTER_HTTP_ADDRESS", http_address_);
   entry.env.erase("MUSTER_CA");  // this file exists only on the node
   entry.mark.token = token_of(order);
-  images_.need(
-      order.spec.image, order.spec.image_pull_secret,
-      if_current(entry, [this](Entry& current, const Status& here) {
-        if (!here) return not_started(current, here.error());
-        current.host.own_volumes =
-            workloads::volumes_to_keep(current.spec, images_.volumes_of(current.spec.image));
-        network_.prepare(
-            !current.spec.uses.empty(), if_current(current, [this](Entry& ready, const auto& host) {
-              ready.host = {host.has_cgroup_v2, host.name_servers, ready.host.own_volumes};
-              open_output(ready);
-            }));
+  entry.index = order.index.value_or(0);
+  images_.need_build(
+      order.spec.image, order.spec.image_pull_secret, order.image_builds,
+      if_current(entry, [this](Entry& current, const Result<workloads::Image>& image) {
+        image ? on_image(current, *image) : not_started(current, image.error());
       }));
+}
+
+void AsioContainers::on_image(Entry& entry, const workloads::Image& image) {
+  entry.host.image_id = image.id;
+  entry.host.own_volumes = workloads::volumes_to_keep(entry.spec, image.volumes);
+  entry.traits.image = build_of(entry.spec, image);
+  if (!entry.host.own_volumes.empty()) {
+    const Result<InstanceId> owner =
+        claims_.claim({entry.spec.name, entry.index, entry.id},
+                      [this](InstanceId other) { return entries_.contains(other); });
+    if (!owner) return not_started(entry, owner.error());
+    entry.host.volume_owner = *owner;
+  }
+  network_.prepare(!entry.spec.uses.empty(),
+                   if_current(entry, [this](Entry& ready, const auto& host) {
+                     ready.host.has_cgroup_v2 = host.has_cgroup_v2;
+                     ready.host.name_servers = host.name_servers;
+                     open_output(ready);
+                   }));
 }
 
 void AsioContainers::open_output(Entry& entry) {
@@ -161,7 +172,6 @@ void AsioContainers::report_pull(const std::string& image) {
 }
 
 void AsioContainers::create(Entry& entry) {
-  if (!entry.host.own_volumes.empty()) with_volumes_.insert(entry.id);
   const std::string pipe = directory_ + "/" + std::to_string(entry.id) + ".pipe";
   ask(entry,
       {"POST", "/containers/create",
@@ -230,6 +240,7 @@ void AsioContainers::on_process(Entry& entry, const PodmanAnswer& answer) {
   }
   entry.process = {container->pid, *begun};
   entry.stop_signal = container->stop_signal;
+  entry.traits.stop_timeout = container->stop_timeout;
   const Instant renewed = before_start_ ? before_start_(entry.id, entry.process) : kNever;
   if (control_now() > (renewed == kNever ? entry.not_after : renewed)) {
     return not_started(entry, Error{Code::Timeout, "its lease has run out meanwhile"});
@@ -239,7 +250,13 @@ void AsioContainers::on_process(Entry& entry, const PodmanAnswer& answer) {
 }
 
 void AsioContainers::on_started(Entry& entry, const PodmanAnswer& answer) {
-  if (!answer.good()) return not_started(entry, answer);
+  // Without an answer, its program may have begun. That counts if it is to run once.
+  const bool may_have_run = answer.status == 0 && entry.spec.restart.when == RestartWhen::Never;
+  if (!answer.good() && !may_have_run) return not_started(entry, answer);
+  if (may_have_run) {
+    entry.kill_reason = answer.error;
+    signal_directly(entry.process, std::to_string(SIGKILL));
+  }
   report_started(entry);
 }
 
@@ -249,20 +266,9 @@ void AsioContainers::report_started(Entry& entry) {
   const bool ended = entry.ended;
   const ProcessStarted event{entry.id, entry.attempt, entry.process.pid, entry.process.start_time};
   if (ended) ask_exit_status(entry);  // the answer arrives after the event below
-  const auto remark = if_current(entry, [this](Entry& current) { report_remark(current, ""); });
+  const ProcessDescribed traits = entry.traits;
   happened_(event);
-  remark();
-}
-
-void AsioContainers::report_remark(Entry& entry, const std::string& of_network) {
-  std::string remark = of_network;
-  if (remark.empty() && !entry.host.own_volumes.empty()) {
-    remark = "its image keeps data in " + shortened(join(entry.host.own_volumes, ", ")) +
-             ", which is lost when this instance is replaced: add that to `volumes`";
-  }
-  const workloads::Process process = entry.process;
-  if (!entry.ended && std::exchange(entry.remark, remark) != remark)
-    happened_(ProcessChanged{entry.id, process.pid, process.start_time, Progress::Up, 0, remark});
+  happened_(traits);
 }
 
 void AsioContainers::not_started(Entry& entry, const PodmanAnswer& answer) {
@@ -286,8 +292,28 @@ void AsioContainers::watch(const WatchProcess& order) {
   entry.container = entry.name;
   entry.started = true;
   entry.process = {order.pid, order.start_time};
+  entry.index = order.index.value_or(0);
   await_end(entry);
   network_.keep_serving_names(!order.spec.uses.empty());
+  inspect_adopted(entry);
+}
+
+void AsioContainers::inspect_adopted(Entry& entry) {
+  const auto describe = [this](Entry& current, const Result<workloads::Image>& image) {
+    if (!image) return later(current, kExitQueryDelayMax, &AsioContainers::inspect_adopted);
+    ImageBuild build = build_of(current.spec, *image);
+    if (build.has_volumes) claims_.note_running({current.spec.name, current.index, current.id});
+    current.traits.image = std::move(build);
+    happened_(ProcessDescribed(current.traits));
+  };
+  podman_.ask({"GET", path_of(entry.container, "/json")},
+              if_current(entry, [this, describe](Entry& current, const PodmanAnswer& answer) {
+                const auto container = workloads::read_container(answer.body);
+                if (!container)
+                  return later(current, kExitQueryDelayMax, &AsioContainers::inspect_adopted);
+                current.traits.stop_timeout = container->stop_timeout;
+                images_.inspect(container->image_id, if_current(current, describe));
+              }));
 }
 
 void AsioContainers::await_end(Entry& entry) {
@@ -410,75 +436,8 @@ void AsioContainers::remove(const std::string& container) {
   });
 }
 
-void AsioContainers::inspect_network() {
-  const auto uses = [](const auto& one) { return !one.second.spec.uses.empty(); };
-  if (!entries_.empty()) network_.keep_serving_names(std::ranges::any_of(entries_, uses));
-  std::map<InstanceId, Address> ports;
-  for (const auto& [id, entry] : entries_) {
-    if (!entry.started || entry.ended) continue;
-    // On the node's network there are no rules to lose, and the listening socket is the program's.
-    if (workloads::in_our_network_namespace(entry.process.pid)) continue;
-    for (const workloads::PublishedPort& port : workloads::published_ports(entry.spec)) {
-      const Address at{workloads::served_at(entry.spec, port.node, address_), port.node};
-      if (!port.udp && !is_ipv6(at.host)) ports.emplace(id, at);
-    }
-  }
-  network_.inspect(
-      ports, control_now(), [this, ports](const AsioContainerNetwork::Findings& found) {
-        if (std::exchange(forwarding_, found.forwarding) != found.forwarding)
-          happened_(ComponentChanged{"podman", found.forwarding});
-        for (const auto& [id, address] : ports) {
-          const auto entry = entries_.find(id);
-          if (entry == entries_.end() || !entry->second.started || entry->second.ended) continue;
-          if (found.unreachable.contains(id)) repair(entry->second);
-          report_remark(entry->second, is_loopback(address.host) ? "" : found.forwarding);
-        }
-      });
-}
-
-// Recreates the firewall rules. If that does not help, stops the container: a new one may work, and
-// the instance is not ready in the meantime.
-void AsioContainers::repair(Entry& entry) {
-  const auto end = [this](Entry& current) {
-    current.kill_reason = "its published ports could not be reached after a change of the firewall";
-    signal({current.id, current.process.pid, 0, Signal::Terminate, {}});
-    later(current, current.spec.stop_grace, &AsioContainers::kill_now);
-  };
-  if (entry.is_reconnecting) return;
-  if (control_now() < entry.reconnected_at + kReconnectIntervalMin) return end(entry);
-  entry.is_reconnecting = true;
-  const Subject about{entry.spec.name, entry.id};
-  say(Level::Warning,
-      instance_label(about) + ": the firewall rules of its ports are gone, and are made again",
-      about);
-  network_.reconnect(entry.container, if_current(entry, [end](Entry& current, const Status& done) {
-                       current.is_reconnecting = false;
-                       current.reconnected_at = control_now();
-                       if (!done) end(current);
-                     }));
-}
-
-void AsioContainers::remove_unused_volumes(const std::set<InstanceId>& running) {
-  if (std::erase_if(with_volumes_, [&](InstanceId id) { return !running.contains(id); }) == 0)
-    return;
-  podman_.ask({"GET", "/volumes/json"}, [this, running](const PodmanAnswer& answer) {
-    if (answer.status == 0 || answer.status >= 500) with_volumes_.insert(0);
-    for (const auto& [name, id] : workloads::read_own_volumes(answer.body, agent_)) {
-      if (running.contains(id) || entries_.contains(id)) {
-        with_volumes_.insert(id);
-        continue;
-      }
-      podman_.ask({"DELETE", "/volumes/" + url_component(name)},
-                  [this](const PodmanAnswer& removed) {
-                    if (!removed.good() && removed.status != 404) with_volumes_.insert(0);
-                  });
-    }
-  });
-}
-
 void AsioContainers::look_after(const std::set<InstanceId>& running, bool settled) {
   inspect_network();
-  if (settled) remove_unused_volumes(running);
   if (!settled || !std::exchange(has_leftovers_, false)) return;
   podman_.ask({"GET", "/containers/json?" + workloads::own_containers_query(agent_)},
               [this, running](const PodmanAnswer& answer) {

@@ -28,6 +28,7 @@
 #include "agent/runtime/workloads/posix_workload_context.h"
 #include "workloads/addresses/posix_dead_connections.h"
 #include "workloads/podman/podman_api.h"
+#include "workloads/podman/posix_volume_claims.h"
 #include "workloads/process/posix_processes.h"
 
 namespace muster::agent {
@@ -51,7 +52,7 @@ class AsioContainers : public InstanceDriver {
   void before_each_start(BeforeStart callback) { before_start_ = std::move(callback); }
 
   // Call this every few seconds. `settled` means that this agent knows its assignments. Its
-  // containers and volumes are then removed if their instances are neither in `running` nor tracked
+  // containers are then removed if their instances are neither in `running` nor tracked
   // here.
   void look_after(const std::set<InstanceId>& running, bool settled);
 
@@ -87,6 +88,8 @@ class AsioContainers : public InstanceDriver {
     std::string out_of_memory{};  // describes an OOM kill; empty if there was none
     int exit_queries = 0;         // so far, for its exit status
     workloads::ContainerHost host{};
+    std::uint32_t index = 0;
+    ProcessDescribed traits{};
     bool is_reconnecting = false;
     Instant reconnected_at = Instant::min();
     std::string kill_reason{};  // why this driver stopped the container
@@ -104,6 +107,7 @@ class AsioContainers : public InstanceDriver {
 
   // The steps of a start, in order.
   void report_pull(const std::string& image);
+  void on_image(Entry& entry, const workloads::Image& image);
   void open_output(Entry& entry);
   void create(Entry& entry);
   void on_created(Entry& entry, const PodmanAnswer& answer);
@@ -117,6 +121,7 @@ class AsioContainers : public InstanceDriver {
   void not_started(Entry& entry, const Error& why);
   void abort_start(Entry& entry);
 
+  void inspect_adopted(Entry& entry);
   void await_end(Entry& entry);
   void inspect_network();
   void repair(Entry& entry);
@@ -126,8 +131,7 @@ class AsioContainers : public InstanceDriver {
   void on_exit_status(Entry& entry, const PodmanAnswer& answer);
   void kill(Entry& entry, const std::string& signal);
   void remove(const std::string& container);
-  void remove_unused_volumes(const std::set<InstanceId>& running);
-  void report_remark(Entry& entry, const std::string& of_network);
+  void report_remark(Entry& entry, const std::string& remark);
 
   asio::io_context& io_;
   const std::string agent_;
@@ -140,14 +144,21 @@ class AsioContainers : public InstanceDriver {
   AsioContainerNetwork network_;
   const std::string address_;  // of this node
   std::string forwarding_;     // as last reported
+  workloads::PosixVolumeClaims claims_;
   AsioProcesses& outputs_;
   Happened happened_;
   BeforeStart before_start_;
   std::uint64_t last_run_ = 0;
   std::map<InstanceId, Entry> entries_;
-  // The instances that have volumes of their own. 0 stands for volumes that are not known.
-  std::set<InstanceId> with_volumes_{0};
   bool has_leftovers_ = true;  // there may be containers to remove
 };
+
+template <class Then>
+auto AsioContainers::if_current(const Entry& entry, Then then) {
+  return [this, id = entry.id, run = entry.run, then = std::move(then)](const auto&... given) {
+    const auto found = entries_.find(id);
+    if (found != entries_.end() && found->second.run == run) then(found->second, given...);
+  };
+}
 
 }  // namespace muster::agent

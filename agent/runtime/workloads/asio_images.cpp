@@ -1,10 +1,10 @@
 #include "agent/runtime/workloads/asio_images.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "agent/runtime/host/spdlog_journal.h"
 #include "base/percent.h"
-#include "workloads/podman/podman_api.h"
 #include "workloads/podman/registry_login.h"
 #include "workloads/process/posix_machine.h"
 
@@ -19,62 +19,104 @@ constexpr Duration kImageInspectInterval = std::chrono::minutes(5);
 std::string path_of(const std::string& image) {
   return "/images/" + url_component(image) + "/json";
 }
-std::string text_of(const std::string& image) { return "image " + image + ": "; }
+
+Result<workloads::Image> image_in(const PodmanAnswer& found) {
+  if (found.good()) return workloads::read_image(found.body);
+  return fail(found.status == 0 ? Code::Internal : Code::NotFound, found.error);
+}
+
+std::string other_build_text(const std::string& id) {
+  constexpr std::size_t kShortIdLength = 12;
+  return "its revision runs the build " + id.substr(0, kShortIdLength) +
+         ", which this node neither has nor can pull: copy that here, or let `muster restart` "
+         "choose the build again";
+}
 
 }  // namespace
 
 void AsioImages::need(const std::string& image, const std::string& secret,
                       const DownloadSecrets& secrets, Then then) {
-  if (!secret.empty())
-    logins_.insert_or_assign(image, workloads::registry_login(image, secret, secrets));
-  std::vector<Then>& waiting = waiting_[image];
-  waiting.push_back(std::move(then));
-  if (waiting.size() == 1) inspect(image, false);
+  search({image}, {image}, secret, secrets, [then = std::move(then)](const auto& found) {
+    then(found ? Status() : tl::unexpected(found.error()));
+  });
 }
 
-void AsioImages::inspect(const std::string& image, bool pulled) {
-  podman_.ask({.path = path_of(image)}, [this, image, pulled](const PodmanAnswer& found) {
-    if (found.status == 404 && !pulled) return pull(image);
-    if (found.status == 0) return answer(image, fail(Code::Internal, found.error));
-    if (!found.good()) return answer(image, fail(Code::NotFound, text_of(image) + found.error));
-    const std::string made_for = workloads::image_architecture(found.body);
+void AsioImages::need_build(const std::string& image, const std::string& secret,
+                            const ImageBuilds& builds, Found then) {
+  const auto pinned = std::ranges::find(builds, workloads::machine(), &ImageBuild::machine);
+  Wanted wanted{image};
+  std::vector<std::string> references{image};
+  if (pinned == builds.end()) {
+    wanted.is_latest = workloads::names_latest(image);
+  } else if (wanted.id = pinned->id; !pinned->digest.empty()) {
+    references.push_back(std::string(workloads::repository_of(image)) + "@" + pinned->digest);
+  } else if (!wanted.id.empty()) {
+    references.clear();
+  }
+  search(wanted, std::move(references), secret, secrets_, std::move(then));
+}
+
+void AsioImages::inspect(const std::string& name, Found then) {
+  podman_.ask({.path = path_of(name)},
+              [then = std::move(then)](const PodmanAnswer& found) { then(image_in(found)); });
+}
+
+void AsioImages::search(const Wanted& wanted, std::vector<std::string> references,
+                        const std::string& secret, const DownloadSecrets& secrets, Found then) {
+  const auto [at, is_new] = searches_.try_emplace(wanted, std::move(references), std::string());
+  if (!secret.empty()) at->second.login = workloads::registry_login(wanted.image, secret, secrets);
+  at->second.waiting.push_back(std::move(then));
+  if (is_new) look(wanted);
+}
+
+void AsioImages::look(const Wanted& wanted) {
+  const std::string path = path_of(wanted.id.empty() ? wanted.image : wanted.id);
+  podman_.ask({.path = path}, [this, wanted](const PodmanAnswer& found) {
+    const Search& search = searches_.at(wanted);
+    const Result<workloads::Image> image = image_in(found);
+    const bool may_be_outdated = image && wanted.is_latest && !image->digest.empty();
+    if ((found.status == 404 || may_be_outdated) && !search.references.empty()) return pull(wanted);
+    if (found.status == 404 && !search.pulled)
+      return answer(wanted, tl::unexpected(search.pulled.error()));
+    if (found.status == 404 && !wanted.id.empty())
+      return answer(wanted, fail(Code::NotFound, other_build_text(wanted.id)));
     const std::string machine = workloads::machine();
-    volumes_[image] = workloads::image_volumes(found.body);
-    if (workloads::runs_on(made_for, machine)) return answer(image, {});
-    answer(image, fail(Code::InvalidArgument, text_of(image) + "it is for " + made_for +
-                                                  " CPUs, and this node's is " + machine));
+    if (!image || workloads::runs_on(image->architecture, machine)) return answer(wanted, image);
+    answer(wanted, fail(Code::InvalidArgument, "it is for " + image->architecture +
+                                                   " CPUs, and this node's is " + machine));
   });
 }
 
-void AsioImages::pull(const std::string& image) {
-  const Result<std::string> login = logins_.contains(image) ? logins_.at(image) : std::string();
-  if (!login) return answer(image, fail(login.error().code, text_of(image) + login.error().text));
-  say(Level::Info, "pulls " + text_of(image) + "it is not here");
-  pulls_(image);
-  PodmanQuestion question{"POST", "/images/pull?quiet=true&reference=" + url_component(image)};
+void AsioImages::pull(const Wanted& wanted) {
+  Search& search = searches_.at(wanted);
+  const std::string reference = std::move(search.references.back());
+  search.references.pop_back();
+  if (!search.login) {
+    search.pulled = tl::unexpected(search.login.error());
+    return look(wanted);
+  }
+  PodmanQuestion question{"POST", "/images/pull?quiet=true&reference=" + url_component(reference)};
   question.timeout = kPullMax;
-  question.registry_login = *login;
-  podman_.ask(std::move(question), [this, image](const PodmanAnswer& pulled) {
-    if (pulled.status == 0) return answer(image, fail(Code::Internal, pulled.error));
-    const Status got = pulled.good() ? workloads::read_pull(pulled.body)
-                                     : tl::unexpected(workloads::pull_error(pulled.error));
-    if (got) return inspect(image, true);
-    answer(image,
-           fail(got.error().code, text_of(image) + "it cannot be pulled: " + got.error().text));
+  question.registry_login = *search.login;
+  say(Level::Info, "pulls image " + reference);
+  pulls_(wanted.image);
+  podman_.ask(std::move(question), [this, wanted](const PodmanAnswer& pulled) {
+    if (pulled.status == 0) return answer(wanted, fail(Code::Internal, pulled.error));
+    Status got = pulled.good() ? workloads::read_pull(pulled.body)
+                               : tl::unexpected(workloads::pull_error(pulled.error));
+    if (!got) got.error().text = "it cannot be pulled: " + got.error().text;
+    searches_.at(wanted).pulled = std::move(got);
+    look(wanted);
   });
 }
 
-void AsioImages::answer(const std::string& image, const Status& status) {
-  const auto waiting = waiting_.extract(image);
-  logins_.erase(image);
-  if (on_outcome_) on_outcome_(image, status.has_value());
-  for (const Then& then : waiting.mapped()) then(status);
-  volumes_.erase(image);
-}
-
-std::vector<std::string> AsioImages::volumes_of(const std::string& image) const {
-  const auto found = volumes_.find(image);
-  return found == volumes_.end() ? std::vector<std::string>() : found->second;
+void AsioImages::answer(const Wanted& wanted, const Result<workloads::Image>& image) {
+  const auto search = searches_.extract(wanted);
+  if (on_outcome_) on_outcome_(wanted.image, image.has_value());
+  Result<workloads::Image> named = image;
+  if (!named && named.error().code != Code::Internal)
+    named.error().text = "image " + wanted.image + ": " + named.error().text;
+  for (const Found& then : search.mapped().waiting) then(named);
 }
 
 void AsioImages::prefetch(const std::vector<std::string>& images,
@@ -90,7 +132,7 @@ void AsioImages::prefetch(const std::vector<std::string>& images,
     const bool due = before == inspected_at_.end() || now - before->second >= kImageInspectInterval;
     inspected_at[image] = due ? now : before->second;
     if (!due) continue;
-    need(image, secret, [](const Status& got) {
+    need(image, secret, secrets_, [](const Status& got) {
       if (!got) say(Level::Warning, "prefetch failed: " + got.error().text);
     });
   }

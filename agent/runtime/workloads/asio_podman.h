@@ -45,6 +45,7 @@ class AsioPodman {
   AsioPodman(asio::io_context& io, std::string socket) : io_(io), socket_(std::move(socket)) {}
 
   void ask(PodmanQuestion question, Then then);
+  [[nodiscard]] const std::string& socket() const { return socket_; }  // empty: podman is not used
 
  private:
   asio::io_context& io_;

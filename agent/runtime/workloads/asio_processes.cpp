@@ -108,9 +108,10 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     if (order.not_after != kNever) {
       what.not_after = std::max(order.not_after.time_since_epoch(), Duration{1});
     }
-    workloads::Launch launch{std::move(what),       control_group_name(context_, order.instance),
-                             order.spec.limits,     order.spec.name,
-                             order.spec.stop_grace, {}};
+    workloads::Launch launch{
+        std::move(what),           control_group_name(context_, order.instance),
+        order.spec.limits,         order.spec.name,
+        stop_grace_of(order.spec), {}};
     launches_.launch(std::move(launch),
                      [this, instance = order.instance, attempt = order.attempt,
                       again = again_of(order.spec)](const Result<workloads::Launched>& launched) {
@@ -259,7 +260,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     Duration stop_grace{};
   };
   static Again again_of(const WorkloadSpec& spec) {
-    return {spec.restart.when, spec.name, spec.stop_grace};
+    return {spec.restart.when, spec.name, stop_grace_of(spec)};
   }
 
   struct Copy {

@@ -12,9 +12,9 @@
 #include <asio/steady_timer.hpp>
 
 #include "agent/runtime/host/spdlog_journal.h"
+#include "agent/runtime/units/unit_instances.h"
 #include "agent/runtime/workloads/posix_unit_variables.h"
 #include "agent/runtime/workloads/sdbus_orders.h"
-#include "agent/runtime/workloads/unit_instances.h"
 #include "base/io/asio_worker.h"
 #include "base/io/sdbus_systemd.h"
 #include "workloads/process/posix_processes.h"

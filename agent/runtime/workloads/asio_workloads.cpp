@@ -15,23 +15,23 @@
 #include "configuration/composed_files.h"
 #include "workloads/artifacts/openssl_download.h"
 #include "workloads/fencing/posix_guard_table.h"
+#include "workloads/spec/escaping_work.h"
 
 namespace muster::agent {
 namespace {
 
 constexpr std::size_t kHooksMax = 1024;  // at once; one per instance that is being stopped
 
-// These programs cannot work inside a container.
-bool needs_the_node(std::string_view program) {
-  return program == "mount" || program == "umount" || program == "nsenter";
-}
-
 }  // namespace
 
 AsioWorkloads::AsioWorkloads(asio::io_context& io, const WorkloadContext& context,
                              Happened happened, ServeNames serve_names)
     : io_(io),
-      happened_(std::move(happened)),
+      happened_([this, happened = std::move(happened)](const Event& event) {
+        escapes_.follow(event);
+        happened(event);
+      }),
+      escapes_(io, happened_),
       gate_(context.gate),
       prober_(io, CurlTransfers::kTransfersMax, opener_for(context)),
       exec_prober_(context),
@@ -45,8 +45,7 @@ AsioWorkloads::AsioWorkloads(asio::io_context& io, const WorkloadContext& contex
       links_(io, happened_),
       volumes_(io, context.volumes, context.missing_volumes, happened_),
       preflights_(io, context, artifacts_, containers_.images(), volumes_, happened_),
-      container_hooks_(io, containers_.podman(), kHooksMax),
-      podman_(context.podman) {
+      container_hooks_(io, containers_.podman(), kHooksMax) {
   containers_.images().on_outcome([this](const std::string& image, bool is_here) {
     asio::post(io_, [this, event = Downloaded{download_key(image), is_here}] { happened_(event); });
   });
@@ -88,7 +87,7 @@ void AsioWorkloads::refuse(InstanceId instance, std::uint64_t attempt, Error why
 void AsioWorkloads::act(StartProcess& effect) {
   if (const Status allowed = gate_->allows(start_action_of(effect.spec)); !allowed)
     return refuse(effect.instance, effect.attempt, allowed.error());
-  if (effect.spec.artifacts.empty()) return start_after_keeper(std::move(effect));
+  if (effect.spec.artifacts.empty()) return start_with_artifacts(std::move(effect));
   fetch_and_start(std::move(effect));
 }
 
@@ -105,7 +104,7 @@ void AsioWorkloads::fetch_and_start(StartProcess effect) {
       [this, waits, order = std::move(effect)](const Status& got) {
         if (!waits()) return;
         fetching_.erase(order.instance);
-        got ? start_after_keeper(order) : refuse(order.instance, order.attempt, got.error());
+        got ? start_with_artifacts(order) : refuse(order.instance, order.attempt, got.error());
       },
       [this, waits, id, url = workloads::shown_url(artifacts.front())] {
         if (waits()) happened_(ProcessChanged{id, 0, 0, Progress::Starting, 0, "downloads " + url});
@@ -115,6 +114,28 @@ void AsioWorkloads::fetch_and_start(StartProcess effect) {
 void AsioWorkloads::start_after_keeper(StartProcess effect) {
   if (effect.not_after == kNever) return start(effect);
   fencers_.after_keeper_start([this, order = std::move(effect)]() mutable { start(order); });
+}
+
+void AsioWorkloads::finish_downloads(const StartProcess& effect) {
+  const auto answer = [this, id = effect.instance, attempt = effect.attempt](const auto& got) {
+    if (!fetching_.contains(id) || fetching_.at(id) != attempt) return;
+    fetching_.erase(id);
+    if (!got) return refuse(id, attempt, got.error());
+    asio::post(io_, [this, id, attempt] { happened_(ProcessNotStarted{id, attempt, {}, true}); });
+  };
+  fetching_[effect.instance] = effect.attempt;
+  if (effect.spec.image.empty()) return answer(Status());
+  containers_.images().need_build(effect.spec.image, effect.spec.image_pull_secret,
+                                  effect.image_builds, answer);
+}
+
+void AsioWorkloads::start_with_artifacts(StartProcess effect) {
+  if (effect.only_downloads) return finish_downloads(effect);
+  if (!workloads::needs_fencing(effect.spec)) return start_after_keeper(std::move(effect));
+  escapes_.admit(effect, [this, effect](const Status& admitted) {
+    admitted ? start_after_keeper(effect)
+             : refuse(effect.instance, effect.attempt, admitted.error());
+  });
 }
 
 void AsioWorkloads::start(StartProcess& effect) {
@@ -297,13 +318,10 @@ void AsioWorkloads::run_hook(RunHook effect) {
   order.env = std::move(effect.env);
   add_volumes(volumes_.offered(), order.spec, order.env);
   order.unconfined = true;
-  // Address hooks concern the node's network, and may run while there is no container.
-  order.offline = effect.hook == Hook::LateRelease;
-  const bool for_address =
-      effect.hook == Hook::Acquire || effect.hook == Hook::Release || order.offline;
-  order.on_node = for_address || effect.hook == Hook::Promote || effect.hook == Hook::Demote;
-  if (order.spec.driver == "podman" && order.on_node &&
-      (for_address || !program_in(order.probe.command, needs_the_node).empty())) {
+  order.offline = effect.hook == Hook::LateRelease || effect.hook == Hook::LateDemote;
+  const bool for_address = effect.hook == Hook::Acquire || effect.hook == Hook::Release;
+  order.on_node = effect.hook != Hook::PostStart && effect.hook != Hook::PreStop;
+  if (order.spec.driver == "podman" && !runs_in_container(order.spec, effect.hook)) {
     order.spec.driver = "process";
     order.spec.user.clear();
     order.spec.working_dir.clear();
@@ -364,7 +382,7 @@ Result<AsioWorkloads::ExecProgram> AsioWorkloads::prepare_exec(
   // Use podman's own client, which can pass a terminal through the podman service.
   const std::string container = containers_.name_of(instance, spec.name);
   const std::string mark = AsioContainerCommands::new_mark(container);
-  order.probe.command = {"podman",         "--url=unix://" + podman_,
+  order.probe.command = {"podman",         "--url=unix://" + containers_.podman().socket(),
                          "exec",           "--interactive",
                          "--detach-keys=", "--env=" + std::string(kExecMarkVariable) + "=" + mark};
   std::vector<std::string>& arguments = order.probe.command;
@@ -386,7 +404,7 @@ void AsioWorkloads::look_after(const View& view) {
   volumes_.look_for_missing();
   prefetch_artifacts();
   if (view.settled) artifacts_.trim(control_now());
-  if (podman_.empty()) return;
+  if (containers_.podman().socket().empty()) return;
   detect_podman(view.self);
   if (without_podman_ == 0) containers_.look_after({running.begin(), running.end()}, view.settled);
   if (gate_->allows({NodeAction::Kind::Run}))
@@ -400,8 +418,9 @@ void AsioWorkloads::detect_podman(const NodeInfo& self) {
       std::find(self.drivers.begin(), self.drivers.end(), "podman") != self.drivers.end();
   std::error_code error;
   // podman counts only if root workloads are allowed: root in a container is root on the node.
-  const bool there = self.takes_root_workloads && std::filesystem::exists(podman_, error) &&
-                     (known || podman_listens(podman_));
+  const bool there = self.takes_root_workloads &&
+                     std::filesystem::exists(containers_.podman().socket(), error) &&
+                     (known || podman_listens(containers_.podman().socket()));
   without_podman_ = there ? 0 : without_podman_ + 1;
   const bool changed = known ? without_podman_ >= kGoneAfter : there;
   if (changed) happened_(DriverChanged{"podman", there});

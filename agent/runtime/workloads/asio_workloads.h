@@ -21,6 +21,7 @@
 #include "agent/runtime/workloads/asio_artifacts.h"
 #include "agent/runtime/workloads/asio_container_commands.h"
 #include "agent/runtime/workloads/asio_containers.h"
+#include "agent/runtime/workloads/asio_escapes.h"
 #include "agent/runtime/workloads/asio_fencers.h"
 #include "agent/runtime/workloads/asio_link_watch.h"
 #include "agent/runtime/workloads/asio_preflights.h"
@@ -81,6 +82,8 @@ class AsioWorkloads {
  private:
   void start(StartProcess& effect);
   void start_after_keeper(StartProcess effect);
+  void start_with_artifacts(StartProcess effect);  // they are here
+  void finish_downloads(const StartProcess& effect);
   void fetch_and_start(StartProcess effect);
   void refuse(InstanceId instance, std::uint64_t attempt, Error why);
   // Whether an earlier run of this exec probe hangs.
@@ -101,6 +104,7 @@ class AsioWorkloads {
 
   asio::io_context& io_;
   Happened happened_;
+  AsioEscapes escapes_;
   const std::shared_ptr<const Gate> gate_;
   // A separate prober, so that no check and no alert receiver delays the probes of workloads.
   health::AsioProber prober_;
@@ -116,7 +120,7 @@ class AsioWorkloads {
   std::map<std::pair<InstanceId, std::uint64_t>, EndProgram> running_hooks_;
   SetDownloads downloads_;
   AsioArtifacts artifacts_;
-  // the attempt of each instance that waits for artifacts
+  // the attempt of each instance that waits for a download
   std::map<InstanceId, std::uint64_t> fetching_;
   AsioProcesses processes_;
   AsioUnits units_;
@@ -129,7 +133,6 @@ class AsioWorkloads {
   AsioPreflights preflights_;
   AsioContainerCommands container_probes_{io_, containers_.podman()};
   AsioContainerCommands container_hooks_;  // separate, like hooks_
-  const std::string podman_;               // podman's socket; empty if podman is not used
   int without_podman_ = 0;                 // polls in a row that did not find podman
   const std::map<std::string, InstanceDriver*> drivers_{{"process", &processes_},
                                                         {"systemd", &units_},

@@ -61,7 +61,7 @@ class Properties {
 // The longest grace period. systemd waits this long after SIGTERM, and then sends SIGKILL if no
 // agent has done so.
 std::uint64_t longest_grace_micros(const WorkloadSpec& spec) {
-  Duration longest = std::max(spec.stop_grace, Duration(std::chrono::milliseconds(1)));
+  Duration longest = std::max(stop_grace_of(spec), Duration(std::chrono::milliseconds(1)));
   for (const auto* probe : {&spec.startup, &spec.liveness}) {
     if (*probe) longest = std::max(longest, (*probe)->termination_grace);
   }

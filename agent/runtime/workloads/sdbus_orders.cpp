@@ -49,7 +49,8 @@ constexpr std::array kNumbers{Number{"ConditionResult", "b", &UnitState::conditi
 constexpr std::array kTimes{Number{"ConditionTimestampMonotonic", "t", &UnitState::tried_at},
                             Number{"InactiveExitTimestamp", "t", &UnitState::started_at},
                             Number{"ActiveEnterTimestampMonotonic", "t", &UnitState::active_from},
-                            Number{"ActiveExitTimestampMonotonic", "t", &UnitState::active_until}};
+                            Number{"ActiveExitTimestampMonotonic", "t", &UnitState::active_until},
+                            Number{"TimeoutStopUSec", "t", &UnitState::stop_timeout}};
 
 // Reads a list of strings. Returns false if the message is malformed.
 bool read_first_of_list(sd_bus_message* message, std::string_view prefix, std::string& first) {
@@ -138,8 +139,8 @@ void read_in_parts(SdbusSystemd& systemd, UnitInstances& instances, const std::s
     if (!sent) systemd.fail_with(sent.error().text);
   };
   const auto whole = std::make_shared<bool>(true);
-  for (const char* name :
-       {"Restart", "Result", "MainPID", "NRestarts", "ExecMainCode", "ExecMainStatus"}) {
+  for (const char* name : {"Restart", "Result", "MainPID", "NRestarts", "ExecMainCode",
+                           "ExecMainStatus", "TimeoutStopUSec"}) {
     ask(name, [=](sd_bus_message* answer) {
       *whole = *whole && !error_of(answer) && read_value(answer, name, *state);
     });

@@ -4,8 +4,8 @@
 // A driver (libsystemd's sd-bus). The functions run on the connection's thread, and never block.
 #pragma once
 
+#include "agent/runtime/units/unit_instances.h"
 #include "agent/runtime/workloads/posix_workload_context.h"
-#include "agent/runtime/workloads/unit_instances.h"
 #include "base/io/sdbus_systemd.h"
 
 namespace muster::agent {

@@ -42,6 +42,9 @@ class WithoutAgent(unittest.TestCase):
         self.assertIn("did you mean --ttl?", self.refused("lease", "take", "a", "--tll", "5s"))
         self.assertIn("it has get, put", self.refused("kv", "describe"))
 
+    def test_stop_is_refused_with_the_alternatives(self):
+        self.assertRegex(self.refused("stop", "web"), "muster scale.*muster delete")
+
     def test_missing_and_extra_arguments_are_reported(self):
         self.assertIn("get, put, delete, list or watch", self.refused("kv"))
         self.assertIn("--holder NAME", self.refused("lease", "take", "a"))
@@ -81,7 +84,7 @@ class WithoutAgent(unittest.TestCase):
     def test_an_alias_is_the_command_that_it_stands_for(self):
         listed = run("help", "all").stdout.split("Aliases:\n")[1].split("\n\n")[0]
         aliases = dict(re.findall(r"^  ([a-z ]+?)  +([a-z ]+)$", listed, re.M))
-        self.assertLessEqual({"stop", "rollback", "backup", "ui", "drain", "ps"}, set(aliases))
+        self.assertLessEqual({"rollback", "backup", "ui", "drain", "ps"}, set(aliases))
         for alias, command in {**aliases, "get": "workloads", "get nodes": "nodes", "get web": "workloads"}.items():
             wanted = used.said(*command.split(), "--help")
             self.assertEqual(used.said(*alias.split(), "--help"), wanted)
@@ -304,7 +307,7 @@ class Commands(ClusterCase):
         self.assertIn("no workload", self.muster("restart", "nobody", status=3))
 
     def test_delete_and_its_alias_stop_say_that_they_delete(self):
-        for command in ("delete", "stop"):
+        for command in ("delete",):
             self.run_web(replicas=1)
             self.muster("scale", "web", "0")
             self.wait(lambda: not self.cluster.processes("web"), "web to end")
@@ -429,7 +432,7 @@ class Commands(ClusterCase):
         self.assertEqual(completed("muster wor"), ["workloads"])
         self.assertEqual(completed("muster kv ''"), ["get", "put", "delete", "list", "watch"])
         self.assertIn("--follow", completed("muster logs --f"))
-        for command in ("logs", "delete", "stop"):
+        for command in ("logs", "delete"):
             self.assertEqual(completed(f"muster {command} w"), ["web"])
         self.assertEqual(completed("muster why node n"), ["n1", "n2", "n3", "n4", "n5"])
         self.assertEqual(completed("muster -o ''"), ["table", "json"])

@@ -99,7 +99,7 @@ class Secured(SecuredCase):
         spec = self.directory / "app.yaml"
         spec.write_text("{name: app, command: [/bin/sleep, '1000'], constraints: [node == n2], stopGracePeriod: 1s}")
         self.ask("apply", "--wait", "-f", spec, status=0)
-        self.addCleanup(self.ask, "stop", "--wait", "app")
+        self.addCleanup(self.ask, "delete", "--wait", "app")
         viewer, operator = self.token("viewer"), self.token("operator")
         for node in ("n1", "n2"):
             with self.subTest(node=node):

@@ -14,9 +14,10 @@ class Versions(SharedCase):
         return harness.request(self.cluster.nodes["n4"].address, method, path, body and json.dumps(body),
                                headers={name.replace("_", "-"): value for name, value in headers.items()})
 
-    def test_a_put_names_the_files_that_it_removes(self):
+    def test_a_put_removes_files_only_with_prune_and_names_them(self):
         self.put("pages", a="1\n", b="2\n", c="3\n")
-        self.assertIn("at version 2; it no longer has a, c", self.put("pages", b="4\n"))
+        self.assertRegex(self.put("pages", b="4\n", status=1), "would lose a, c: .*--prune")
+        self.assertIn("at version 2; it no longer has a, c", self.put("pages", "--prune", b="4\n"))
         self.assertIn("b, a (removed), c (removed)", self.muster("config", "history", "pages"))
 
     def test_a_version_never_changes_and_equal_content_creates_no_new_version(self):
@@ -37,7 +38,7 @@ class Versions(SharedCase):
              "history", "web", "--watch"], stdout=subprocess.PIPE, text=True))
         self.addCleanup(watching.terminate)
         self.assertIn("VERSION", watching.stdout.readline())
-        self.put("web", "--comment", "fourth", a="4")
+        self.put("web", "--comment", "fourth", a="4", b="same\n")
         self.assertTrue(any("fourth" in line for line in watching.stdout))
 
     def test_the_version_is_the_etag_and_bytes_are_preserved(self):
@@ -51,7 +52,8 @@ class Versions(SharedCase):
         self.assertEqual(self.ask("GET", "/v1/config/web?file=conf.d/odd").body, odd)
         body = {"files": [{"name": "a", "content": "b"}]}
         self.assertEqual(self.ask("PUT", "/v1/config/web", body, If_Match='"2"').status, 412)
-        self.assertEqual(self.ask("PUT", "/v1/config/web", body, If_Match='"1"').status, 200)
+        self.assertEqual(self.ask("PUT", "/v1/config/web", body, If_Match='"1"').status, 409)
+        self.assertEqual(self.ask("PUT", "/v1/config/web?prune", body, If_Match='"1"').status, 200)
         self.assertEqual(self.ask("DELETE", "/v1/config/web", If_Match='"1"').status, 400)
         self.assertEqual(self.ask("GET", "/v1/config/web?version=9").status, 404)
 
@@ -65,7 +67,7 @@ class Versions(SharedCase):
         self.assertEqual((kept[0]["version"], kept[0]["used_by"]), (1, ["app"]))
         self.assertEqual([one["version"] for one in kept[-10:]], list(range(4, 14)))
         self.assertIn("used by", self.muster("config", "delete", "app", status=1))
-        self.assertIn("app uses app/conf", self.put("app", other="x", status=1))
+        self.assertIn("app uses app/conf", self.put("app", "--prune", other="x", status=1))
 
     def test_unusable_config_sets_are_refused_with_the_reason(self):
         self.assertIn("at most 4 MiB", self.put("web", t=b"x" * ((4 << 20) + 1), status=78))

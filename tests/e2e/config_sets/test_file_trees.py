@@ -55,7 +55,7 @@ class Trees(SharedCase):
     def test_files_are_added_and_removed_in_a_directory_and_an_explicit_file_wins(self):
         def put(*names):
             paths = [f"{name}={self.write('text', '{{node name}}')}" for name in names]
-            return self.run_muster("config", "put", "app", *paths, "--wait")
+            return self.run_muster("config", "put", "app", *paths, "--wait", "--prune")
 
         def names():
             return sorted(str(path.relative_to(directory)) for path in directory.rglob("*"))

@@ -69,7 +69,7 @@ class Files(SharedCase):
         self.assertLessEqual(first, set(self.cluster.processes("app")))
         self.muster("config", "revert", "app")
         self.wait(lambda: self.cluster.settled("app") and set(self.cluster.processes("app")) == first, "as before")
-        self.put("app", conf="two")
+        self.put("app", "--prune", conf="two")
         self.wait(lambda: self.cluster.settled("app") and self.contents() == ["two"] * 3, "all to have it")
         self.assertEqual(len(self.noted(text="two")), 3)
         node = self.cluster.processes("app")[0].node

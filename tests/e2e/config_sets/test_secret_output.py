@@ -94,7 +94,7 @@ class Output(Checking, OwnCase):
                 "restart": {"initialDelay": "200ms", "maxDelay": "1s"}, "stopGracePeriod": "2s", **keys}))
         self.wait(lambda: PASSWORD in self.run_muster("logs", "prestop").stdout, "its own output")
         self.assertIn(PASSWORD, self.muster("exec", "prestop", "--", "printenv", "DB"))
-        self.muster("stop", "prestop")
+        self.muster("delete", "prestop")
 
         def unquoted():
             text = json.dumps([self.cluster.workloads(), self.cluster.events()])

@@ -54,6 +54,17 @@ class ConsulKeys(unittest.TestCase):
         self.assertEqual((gone.status, gone.body, gone.headers["X-Consul-KnownLeader"]), (404, b"", "true"))
         self.assertGreater(int(gone.headers["X-Consul-Index"]), entry["ModifyIndex"])
 
+    def test_a_delete_with_an_empty_prefix_must_be_confirmed(self):
+        self.worker.put("kept", "value")
+        for refused in (self.worker.ask("DELETE", "kv/?recurse"),
+                        self.worker.ask("PUT", "txn", json.dumps([{"KV": {"Verb": "delete-tree", "Key": ""}}])),
+                        self.worker.ask("PUT", "txn", json.dumps([{"KV": {"Verb": "delete-tree"}}]))):
+            self.assertEqual(refused.status, 400)
+            self.assertRegex(refused.body, rb"[?&]all")
+        self.assertEqual(self.worker.get("kept")["Value"], b"value")
+        self.assertTrue(self.worker.json("DELETE", "kv/?recurse&all"))
+        self.assertEqual(self.worker.ask("GET", "kv/?recurse").status, 404)
+
     def test_musters_own_watch_starts_again_when_one_session_frees_more_than_a_batch(self):
         session = self.worker.session(LockDelay=0)
         for number in range(14):

@@ -155,7 +155,7 @@ class Reference(unittest.TestCase):
                 statuses.add(got[0])
             self.assertLessEqual({200, 404}, statuses)
             for side in sides:
-                side.client.json("DELETE", "kv/?recurse")
+                side.client.json("DELETE", "kv/?recurse&all")
                 for session in side.sessions:
                     side.client.json("PUT", f"session/destroy/{session}")
 

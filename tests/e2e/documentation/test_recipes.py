@@ -167,7 +167,7 @@ class Recipe:
         return harness.wait_for(condition, what, 60, 0.1, journals)
 
     def copy_to(self, name, file):
-        """Copies a file from the workstation to a node, where a page asks the reader to do that."""
+        """Transfers a file from the workstation to a node, where a page asks the reader to do that."""
         self.nodes[name].run(f"umask 077; cat >{file}", self.workstation.run(f"cat {file}"))
 
     def hosts(self, where):
@@ -360,7 +360,7 @@ class PostgreSQL(Recipe, unittest.TestCase):
         self.assertRegex(rows, r" book\n pen\n\(2 rows\)")
         self.assert_all_was_run()
 
-    def test_the_password_is_changed_while_the_group_runs(self):
+    def test_the_password_is_changed(self):
         self.create_cluster()
         self.follow("Open the firewall")
         self.follow("Create the password")

@@ -67,7 +67,8 @@ class BadServers(Asleep, unittest.TestCase):
                    "astray": (self.probe_of(says(MOVED % f"ftp://{self.address}/".encode())), "ftp")}
         for name, (probe, _) in servers.items():
             self.cluster.apply(self.cluster.spec(name, 1, None, command=["/bin/sleep", "1000"], readiness=None,
-                                                 liveness=probe, restart={"initialDelay": "300s"}))
+                                                 liveness={**probe, "initialDelaySeconds": 0.1},
+                                                 restart={"initialDelay": "300s"}))
         for name, (_, why) in servers.items():
             with self.subTest(name):
                 self.cluster.wait_for(lambda name=name: self.instance(name)["phase"] == "backoff", "its end", 30, 0.05)

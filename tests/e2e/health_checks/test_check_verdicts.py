@@ -252,6 +252,21 @@ class Restarts(Checking, OwnCase):
         self.cluster.wait_event("check-action", self.since, "check/alone", "given up after 2 attempts", timeout=30)
         self.assertEqual(self.notes.read_text(), 2 * "ran\n")
 
+    def test_an_action_runs_only_where_its_check_has_passed_also_before_a_restart(self):
+        self.begin(1, 1)
+        since, flag = self.cluster.last_event(), self.write("n2", "")
+        self.apply_checks({"own": {
+            "exec": {"command": ["/bin/sh", "-c", f"test -e {self.here}/$MUSTER_NODE || exit 2"]},
+            "onFailure": {"run": ["/bin/sh", "-c", f"echo $MUSTER_NODE >>{self.notes}; touch {flag}"]}}},
+            periodSeconds=0.1, timeoutSeconds=10, on="every node")
+        self.cluster.wait_event("check-action", since, "check/own", "has never passed on this node")
+        self.wait(lambda: self.votes("own")["n2"] == "passing", "the check to pass on n2")
+        self.cluster.stop("n2")
+        flag.unlink()
+        self.cluster.start("n2")
+        self.wait(flag.exists, "the action on n2")
+        self.assertEqual(self.notes.read_text(), "n2\n")
+
 
 class Steady(Checking, unittest.TestCase):
     def assert_all_pass(self, count):

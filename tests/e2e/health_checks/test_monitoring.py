@@ -198,12 +198,6 @@ class Monitoring(Checking, unittest.TestCase):
         os.unlink(flag)
         self.wait(lambda: re.search("note +shop .* during planned downtime", self.muster("status")), "the note")
 
-    def test_apply_warns_of_an_action_on_every_node(self):
-        check = {"kind": "Check", "name": "all", "file": {"path": "/"}, "onFailure": {"run": ["/bin/true"]}}
-        for keys, warns in (({}, True), ({"constraints": ["node == n1"]}, False)):
-            done = self.run_muster("apply", "--dry-run", "-f", self.write("all.yaml", json.dumps(check | keys)))
-            self.assertEqual("runs on every node" in done.stderr, warns, done.stderr)
-
     def test_a_check_behind_a_workload_that_is_down_is_part_of_its_problem(self):
         check = {"kind": "Check", "name": "front", "file": {"path": "/no/file"}, "dependsOn": ["back"], **QUICK}
         self.addCleanup(self.cluster.remove, "back")

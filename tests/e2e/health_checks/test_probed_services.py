@@ -92,7 +92,7 @@ class ProbedServices(Checking, unittest.TestCase):
     def test_only_a_unit_can_be_kept_running(self):
         self.cluster.apply(json.dumps({"name": "sleeper", "command": ["/bin/sleep", "1d"]}))
         self.cluster.apply(json.dumps({"name": "db", "driver": "systemd", "unit": "db.service"}))
-        self.assertIn("only a workload with `unit`", self.muster("stop", "--keep", "sleeper", status=1))
+        self.assertIn("only a workload with `unit`", self.muster("delete", "--keep", "sleeper", status=1))
         self.assertIn("its unit keeps running", self.muster("delete", "--keep", "db"))
         self.assertEqual(list(self.cluster.workloads()), ["sleeper"])
 

@@ -78,7 +78,7 @@ class ExecProbes(Asleep, ClusterCase):
     def test_the_program_fails_and_is_killed_with_its_children_if_it_hangs(self):
         since = self.cluster.last_event()
         self.apply(liveness=shell("trap '' TERM; echo no database; sleep 1000 & wait", timeoutSeconds=0.3,
-                                  failureThreshold=2))
+                                  failureThreshold=2, initialDelaySeconds=0.1))
         event = self.cluster.wait_event("instance-running", since, text="liveness probe failed")
         self.assertIn("no answer within 300 ms: no database", event["text"])
         self.cluster.wait_for(lambda: self.instance()["restarts"] >= 1, "the restart", 20, 0.02)

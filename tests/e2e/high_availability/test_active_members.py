@@ -140,8 +140,7 @@ class Holders(unittest.TestCase):
             (self.here / script).chmod(0o755)
         file = self.here / "db.yaml"
         file.write_text(self.spec(replicas=1, exclusive=True, command=[str(self.here / "ssh")]))
-        self.assertIn("fencing cannot be guaranteed", self.cluster.muster("apply", "-f", file).stderr)
-        self.cluster.remove("db")
+        self.assertIn("whose work muster cannot stop", self.cluster.muster("apply", "-f", file).stderr)
         self.cluster.apply(self.spec(replicas=1, exclusive=True, command=[str(self.here / "start")]))
         one, = self.wait(lambda: self.cluster.settled("db") and self.cluster.instances("db"), "it to run")
         (self.here / "said").unlink(missing_ok=True)

@@ -290,7 +290,7 @@ class FloatingAddresses(unittest.TestCase):
         self.holder(asker)
         self.addCleanup(self.lan.plug, "n4")
         self.lan.cut("n4")  # so n4 cannot answer a probe for the address
-        self.lan.muster("stop", "old", check=True)
+        self.lan.muster("delete", "old", check=True)
         self.place("new", FOUR, on="node == n5")
         self.holder(asker, besides="n4")
         self.assertNotIn(FOUR, self.lan.hosts["n4"].addresses())

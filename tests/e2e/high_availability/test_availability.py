@@ -173,4 +173,4 @@ class Availability(Stamping, unittest.TestCase):
         cluster.nodes[first["node"]].agent.send_signal(signal.SIGINT)
         self.wait(lambda: (active() or first)["node"] != first["node"], "the standby to be promoted")
         self.assertTrue(runs(first["pid"]))
-        cluster.muster("stop", "db", check=True)
+        cluster.muster("delete", "db", check=True)

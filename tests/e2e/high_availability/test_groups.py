@@ -1,5 +1,6 @@
 """Tests that a group's hooks keep one member active, whatever happens to that member or to the hooks."""
 import json
+import os
 import pathlib
 import shutil
 import signal
@@ -44,6 +45,16 @@ class Groups(ClusterCase):
         self.cluster.wait_for(lambda: any((one["node"], one["phase"], one["standing"]) == (node, "ready", "standby")
                                           for one in self.cluster.instances("db")), f"a standby on {node}", 30, 0.02)
 
+    def test_a_crashed_member_is_demoted_before_its_successor_is_promoted(self):
+        self.apply()
+        self.wait_active("n5")
+        self.wait_standby("n4")
+        (self.shared / "n5.demote").write_text('echo "ended $MUSTER_PROCESS_ENDED" >>"$1/told"')
+        os.killpg(self.cluster.processes("db", "n5")[0].group, signal.SIGKILL)
+        self.cluster.wait_for(lambda: len(self.hook_calls()) >= 4, "another promotion")
+        self.assertEqual([line[:2] for line in self.hook_calls()][1:3], [["demote", "n5"], ["ended", "1"]])
+        self.assertEqual(self.hook_calls()[3][0], "promote")
+
     def test_the_group_fails_over_and_fails_back_only_when_configured_to(self):
         cluster = self.cluster
         self.apply()
@@ -60,10 +71,10 @@ class Groups(ClusterCase):
         self.assertEqual({process.node: process.group for process in cluster.processes("db")}, pids)
         hook_calls = self.hook_calls()
         self.assertEqual([line[:2] for line in hook_calls],
-                         [["promote", "n5"], ["promote", "n4"], ["demote", "n4"], ["promote", "n5"]])
+                         [["promote", "n5"], ["promote", "n4"], ["demote", "n5"], ["demote", "n4"], ["promote", "n5"]])
         tokens = [int(line[2]) for line in hook_calls if line[0] == "promote"]
         self.assertEqual(tokens, sorted(set(tokens)))
-        self.assertEqual([line[3] for line in hook_calls], ["standby", "standby", "active", "standby"])
+        self.assertEqual([line[3] for line in hook_calls], ["standby", "standby", "active", "active", "standby"])
         self.assertEqual(hook_calls[-1][4:], [cluster.nodes["n4"].address])
 
         why = cluster.muster("why", "workload", "db").stdout
@@ -204,7 +215,7 @@ class Groups(ClusterCase):
         self.wait_active("n5")
         self.wait_standby("n4")
         before = cluster.processes("db", "n5")[0].group
-        (self.shared / "n5.demote").write_text("exit 3\n")
+        (self.shared / "n5.demote").write_text('[ -n "$MUSTER_PROCESS_ENDED" ] || exit 3\n')
         (self.shared / "n4.promote").write_text(f"! grep -qs '^State:.[RS]' /proc/{before}/status\n")
         since = cluster.last_event()
         self.assertEqual(cluster.muster("group", "switch", "db", "n4").returncode, 0)

@@ -19,7 +19,7 @@ class Keys(ClusterCase):
         self.follower = next(node.name for node in self.cluster.masters()
                              if node.name != self.coordinator)
         self.worker = next(node.name for node in self.cluster.nodes.values() if not node.master)
-        self.addCleanup(self.ask, "DELETE", "/v1/kv?prefix=")
+        self.addCleanup(self.ask, "DELETE", "/v1/kv?all")
 
     def ask(self, method, path, body=None, node=None, timeout=15.0, **headers):
         headers = {name.replace("_", "-"): value for name, value in headers.items()}
@@ -288,6 +288,21 @@ class Keys(ClusterCase):
         self.assertEqual(muster("kv", "list", "cli/").stdout, "cli/a\ncli/b c\n")
         self.assertEqual(muster("kv", "delete", "cli/", "--prefix").returncode, 0)
         self.assertEqual(muster("kv", "get", "cli/a").returncode, 3)
+
+    def test_a_delete_with_an_empty_prefix_must_be_confirmed(self):
+        self.put("kept", "value")
+        for query in ("", "?prefix="):
+            refused = self.ask("DELETE", f"/v1/kv{query}")
+            self.assertEqual(refused.status, 400)
+            self.assertIn(b"?all", refused.body)
+        refused = self.cluster.muster("kv", "delete", "", "--prefix")
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("--all", refused.stderr)
+        self.put("other/key", "value")
+        self.cluster.muster("kv", "delete", "other/", "--prefix", "--all").check_returncode()
+        self.assertEqual(self.ask("GET", "/v1/kv/kept").status, 200)
+        self.cluster.muster("kv", "delete", "", "--prefix", "--all").check_returncode()
+        self.assertEqual(self.ask("GET", "/v1/kv/kept").status, 404)
 
     def test_a_key_on_the_command_line_is_that_key_and_no_path(self):
         keys = ["odd/../kv", "odd/./kv", "../workloads/odd", "..", ".", "odd//kv", "/odd", "odd/",

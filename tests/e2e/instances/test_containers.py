@@ -86,7 +86,7 @@ class Containers(unittest.TestCase):
         self.cluster.start("n2").wait_whole(30, workloads=False)
         self.assertEqual(self.wait_phase("ready")["pid"], pid)
         self.assertEqual(len(self.podmans["n2"].running("web")), 1)
-        self.cluster.muster("stop", "web")
+        self.cluster.muster("delete", "web")
         self.cluster.wait_for(lambda: not self.podmans["n2"].running("web"), "it to end", 15)
         self.assertEqual(foreign.status, "running", "somebody else's is left alone")
 
@@ -107,7 +107,7 @@ class Containers(unittest.TestCase):
         self.assertEqual(self.wait_phase("ready")["pid"], pid)
         self.assertEqual(len(podman.running("web")), 1)
         forget()
-        self.cluster.muster("stop", "web")
+        self.cluster.muster("delete", "web")
         self.cluster.start("n2")
         self.cluster.wait_for(lambda: list(podman.containers.values()) == [foreign],
                               "what nobody wants to be removed", 30)
@@ -184,7 +184,7 @@ class Containers(unittest.TestCase):
         self.wait_phase("ready")
         container, = self.podmans["n2"].running()
         begun = time.monotonic()
-        self.cluster.muster("stop", "web")
+        self.cluster.muster("delete", "web")
         self.cluster.wait_for(lambda: container.status == "exited", "it to end")
         self.assertGreater(time.monotonic() - begun, 0.9)
         self.assertEqual(container.code, 137)
@@ -192,13 +192,24 @@ class Containers(unittest.TestCase):
         self.cluster.wait_for(lambda: "interrupted" in "".join(one.read_text() for one in log.glob("*.log")),
                               "its output to be written down")
 
+    def test_a_container_without_a_grace_period_gets_the_timeout_of_podman(self):
+        self.podmans["n2"].images[HELLO]["stop_timeout"] = 1
+        self.apply(command=["sh", "-c", 'trap "" TERM; echo begun; sleep 600'])
+        self.cluster.wait_for(lambda: "begun" in self.cluster.muster("logs", "web").stdout, "its output", 10, 0.05)
+        container, = self.podmans["n2"].running()
+        self.assertNotIn("stop_timeout", container.order)
+        begun = time.monotonic()
+        self.cluster.muster("delete", "web")
+        self.cluster.wait_for(lambda: container.status == "exited", "it to be killed", 8)
+        self.assertGreater(time.monotonic() - begun, 0.9)
+
     def test_an_image_is_pulled_and_a_stop_does_not_wait_for_the_pull(self):
         podman = self.podmans["n2"]
         podman.registry["registry.test/new:1"] = {}
         podman.pulls_go_on.clear()
         self.apply(image="registry.test/new:1")
         self.wait_phase("starting", "pulls")
-        self.cluster.muster("stop", "web")
+        self.cluster.muster("delete", "web")
         self.cluster.wait_for(lambda: not self.cluster.workloads(), "nobody to wait for it")
         self.apply(image="registry.test/new:1")
         podman.pulls_go_on.set()
@@ -242,7 +253,7 @@ class Containers(unittest.TestCase):
         flag.touch()
         self.wait_phase("ready")
         hangs = {"exec": {"command": ["sh", "-c", "sleep 300"]}, "timeoutSeconds": 0.3,
-                 "periodSeconds": 0.1, "failureThreshold": 2}
+                 "initialDelaySeconds": 0.1, "periodSeconds": 0.1, "failureThreshold": 2}
         self.apply(liveness=hangs, restart={"initialDelay": "30s"})
         self.wait_phase("backoff", "no answer within 300 ms")
         self.cluster.wait_for(lambda: not any(one["Running"] for one in
@@ -265,7 +276,7 @@ class Containers(unittest.TestCase):
             self.wait_phase("ready", name=name)
             container, = podman.running(name)
             with podman.lock:
-                self.cluster.muster("stop", name)
+                self.cluster.muster("delete", name)
                 self.cluster.wait_for(lambda one=container: one.status == "exited", "it to end", 20)
             self.assertEqual(container.code, 128 + end)
 
@@ -281,7 +292,7 @@ class Containers(unittest.TestCase):
         self.apply(env={"COLOUR": "blue"}, postStart=["sh", "-c", f"{echo}{output}.start"],
                    preStop=["sh", "-c", f"{echo}{output}.stop"])
         instance_id = self.wait_phase("ready")["instance"]
-        self.cluster.muster("stop", "web")
+        self.cluster.muster("delete", "web")
         self.cluster.wait_for(lambda: not self.podmans["n2"].containers, "it to be removed")
         commands = [one["argv"][-1] for one in self.podmans["n2"].execs.values()]
         self.assertEqual(commands, [f"{echo}{output}.start", f"{echo}{output}.stop"])

@@ -100,7 +100,7 @@ class Limits(OneNode):
         files = [cgroup_file(instance["pid"], *names) for names in
                  (("memory.max", "memory.limit_in_bytes"), ("pids.max",), ("cpu.max", "cpu.cfs_quota_us"))]
         self.assertEqual([file.read_text().split()[0] for file in files], [str(64 << 20), "9", "50000"])
-        self.cluster.muster("stop", "brief")
+        self.cluster.muster("delete", "brief")
         self.cluster.wait_for(lambda: not any(file.parent.exists() for file in files), "its control groups to go")
 
     def test_the_agents_oom_protection_is_not_inherited_by_instances(self):

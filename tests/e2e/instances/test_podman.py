@@ -1,4 +1,5 @@
 """Tests the behaviour from test_containers.py against a real podman."""
+import json
 import os
 import pathlib
 import signal
@@ -47,10 +48,8 @@ class Podman(unittest.TestCase):
         self.cluster.start("n1").wait_whole(30, workloads=False)
         self.assertEqual(self.wait_phase("web", "ready")["pid"], pid)
         self.podman.start()
-        self.assertEqual(self.cluster.muster("stop", "web").returncode, 0)
+        self.assertEqual(self.cluster.muster("delete", "web").returncode, 0)
         self.cluster.wait_for(lambda: not self.containers(), "the container to be removed", 30, 0.2)
-        self.cluster.wait_for(lambda: not self.podman.run("volume", "ls", "--quiet").stdout,
-                              "the volume of its image to be removed", 30, 0.2)
         logs = self.cluster.nodes["n1"].data / "logs"
         self.assertIn("begin\nend\n", [one.read_text() for one in logs.glob("*.log")])
 
@@ -58,10 +57,27 @@ class Podman(unittest.TestCase):
         script = "test -e /kept/row || { echo >/kept/row; exit 3; }; while :; do sleep 0.1; done"
         self.apply("keeper", command=["/bin/sh", "-c", script], restart={"initialDelay": "200ms"})
         self.addCleanup(self.cluster.remove, "keeper")
-        self.cluster.wait_for(lambda: any(one["restarts"] == 1 and "its image keeps data in /kept" in one["why"]
+        self.cluster.wait_for(lambda: any(one["restarts"] == 1 and one["phase"] == "ready"
                                           for one in self.cluster.instances("keeper")), "a restart", 60, 0.05)
         seen = self.cluster.muster("exec", "keeper", "--", "/bin/sh", "-c", "sleep 1; test -e /kept/row", timeout=60)
         self.assertEqual((seen.returncode, self.wait_phase("keeper", "ready")["restarts"]), (0, 1))
+
+    def test_the_volume_of_an_image_passes_to_the_next_release(self):
+        script = "trap exit TERM; echo -n $RELEASE >>/kept/rows; echo rows $(head /kept/rows); sleep 600 & wait"
+        self.addCleanup(self.cluster.remove, "heir")
+        for release, rows in (("1", "rows 1\n"), ("2", "rows 12\n")):
+            self.apply("heir", command=["/bin/sh", "-c", script], env={"RELEASE": release}, update=harness.AT_ONCE)
+            self.cluster.wait_for(lambda: rows in self.cluster.muster("logs", "heir").stdout, rows, 60, 0.1)
+
+    def test_podman_knows_the_stop_grace_period_and_the_name_of_the_image(self):
+        self.apply("patient", stopGracePeriod="2m")
+        self.addCleanup(self.cluster.remove, "patient")
+        self.wait_phase("patient", "ready")
+        name, = (one for one in self.containers() if "patient" in one)
+        config = json.loads(self.podman.run("inspect", name).stdout)[0]["Config"]
+        self.assertEqual((config["StopTimeout"], config["Annotations"]["org.systemd.property.TimeoutStopUSec"]),
+                         (120, "uint64 120000000"))
+        self.assertEqual(config["Image"], IMAGE)
 
     def test_an_exclusive_container_is_paused_without_its_agent_and_resumed_when_the_agent_returns(self):
         self.apply("only", exclusive=True)

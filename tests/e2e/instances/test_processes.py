@@ -116,7 +116,7 @@ class Exits(OneNode):
         self.run_instance("stubborn", ["/bin/sh", "-c", script], stopGracePeriod="60s")
         leader = self.cluster.instances("stubborn")[0]["pid"]
         self.cluster.wait_for(lambda: len(self.sleepers("stubborn")) >= 2, "the helper to run")
-        self.cluster.muster("stop", "stubborn")
+        self.cluster.muster("delete", "stubborn")
         self.cluster.wait_for(lambda: leader not in self.sleepers("stubborn"), "the leader to end")
         self.assertNotEqual(self.sleepers("stubborn"), [])
         self.cluster.kill_agent("n1")
@@ -171,7 +171,7 @@ class Exits(OneNode):
         self.cluster.start().wait_for(lambda: self.cluster.instances("threads"), "an answer", 20)
         self.assertEqual(self.in_phase("threads", "ready")["pid"], instance["pid"])
         self.assertEqual(self.cluster.instances("threads")[0]["restarts"], 0)
-        self.cluster.muster("stop", "threads")
+        self.cluster.muster("delete", "threads")
         self.cluster.wait_for(lambda: not status.exists(), "the process to end")
 
 
@@ -184,7 +184,7 @@ class Demoted(OneNode):
         as_root = self.cluster.command
         self.cluster.command = lambda node: ["setpriv", "--reuid", "nobody", "--clear-groups", *as_root(node)]
         self.cluster.start().wait_for(lambda: self.cluster.instances("rooted"), "an answer", 20)
-        self.cluster.muster("stop", "rooted")
+        self.cluster.muster("delete", "rooted")
         remedy = f"kill -- -{instance['pid']}"
         self.cluster.wait_for(lambda: remedy in self.node.log.read_text(), "the log message")
         subprocess.run(["sh", "-c", remedy], check=True)
@@ -294,7 +294,7 @@ class OnAMaster(SecuredCase):
                 self.assertEqual(log.count("No such file"), 2, log)
                 self.assertIn("issuer=", log)
                 self.assertIn(f"https://{self.address('n1')}:{harness.HTTP}", log)
-                self.ask("stop", name, status=0)
+                self.ask("delete", name, status=0)
 
 
 @unittest.skipUnless(os.geteuid() == 0, "the test needs an agent that runs as root")

@@ -23,10 +23,10 @@ class Workloads(ClusterCase):
             self.assertEqual(answer.body.decode(),
                              f"hello from {process.node} instance {process.instance}\n")
             self.assertGreater(process.token, 0)
-        stopped = cluster.muster("stop", "web")
+        stopped = cluster.muster("delete", "web")
         self.assertEqual((stopped.returncode, stopped.stderr), (0, ""))
         cluster.wait_for(lambda: not cluster.processes("web"), "web to end", 10, 0.02)
-        unknown = cluster.muster("stop", "web-that-never-was")
+        unknown = cluster.muster("delete", "web-that-never-was")
         self.assertNotEqual(unknown.returncode, 0)
         self.assertIn("web-that-never-was", unknown.stderr)
 

@@ -75,7 +75,7 @@ class Aborts(OwnCase):
         self.assertIn("aborted 3 times", self.muster("plan", "--drain", "n1", status=1))
         self.assertEqual(self.kinds(since, "placed"), [])
 
-        self.muster("stop", "bad")
+        self.muster("delete", "bad")
         self.wait(lambda: cluster.settled("web") and not cluster.processes("bad"), "planning to resume")
         self.wait(lambda: receiver.alerts("PlannerSuspended", "resolved"), "the alert to resolve")
         self.assertEqual(cluster.processes("single"), [single])

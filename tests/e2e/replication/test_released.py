@@ -31,6 +31,7 @@ STABLE_FIELDS = {
     "kv": ("key", "value_base64", "created_index", "modified_index", "version"),
 }
 COMMANDS = {"silences": "silence list", "leases": "lease list", "kv": "kv list"}
+RENAMED_COMMANDS = {"stop": "delete", "help stop": "help delete"}  # see the upgrade steps in CHANGELOG.md
 
 
 def items(text):
@@ -161,6 +162,7 @@ class Released(unittest.TestCase):
         help_of = functools.cache(lambda command: self.machine.shell(f"muster {command} --help"))
         for release in self.releases("cli.txt"):
             for command, text in sections((release / "cli.txt").read_text()):
+                command = RENAMED_COMMANDS.get(command, command)
                 self.assertLessEqual(options(text), options(help_of(command)), command)
 
     def test_routes_and_their_fields_still_exist(self):

@@ -272,8 +272,9 @@ class Schedules(JobHelpers, unittest.TestCase):
                          [[one], [one + 300], [], []])
         self.assertEqual(metric(self.cluster, "n1", 'muster_job_next_run_timestamp_seconds{workload="resting"}'), 0)
         self.muster("job", "resume", "resting")
-        self.wait_runs("resting", "succeeded")
-        self.assertEqual(self.times("resting"), [one])
+        next_run = 'muster_job_next_run_timestamp_seconds{workload="resting"}'
+        self.cluster.wait_for(lambda: metric(self.cluster, "n1", next_run) == one + 3600, "its next time")
+        self.assertEqual(self.times("resting"), [])
         self.muster("job", "start", "strict")
         self.wait_alert("JobLate", "strict", "resolved")
 

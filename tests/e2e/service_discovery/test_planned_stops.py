@@ -76,11 +76,11 @@ class Stops(Case):
 
     def test_a_request_outlives_its_route_and_the_grace_period_bounds_the_wait(self):
         download = Download(self.router, 80, 4)
-        self.muster("stop", "web")
+        self.muster("delete", "web")
         self.place("brief", 1, {**SHOP, "drain": "0s"}, port="auto", stopGracePeriod="1s")
         self.wait(lambda: self.get_json("/")["workload"] == "brief", "the reload")
         endless = Download(self.router, 80, 600)
-        self.muster("stop", "brief")
+        self.muster("delete", "brief")
         self.assertEqual([endless.is_whole(), download.is_whole()], [False, True])
 
     def test_a_release_does_not_wait_for_a_request_while_no_other_instance_takes_new_ones(self):

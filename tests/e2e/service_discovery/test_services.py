@@ -110,7 +110,7 @@ class Lists(Case):
     def test_an_instance_leaves_the_list_and_drains_before_it_is_stopped(self):
         self.place(replicas=1, service={"drain": "1500ms"})
         began = time.monotonic()
-        self.muster("stop", "web")
+        self.muster("delete", "web")
         self.wait(lambda: self.dig("web.service.muster").status == "NXDOMAIN", "the name to go")
         self.assertTrue(self.cluster.processes("web"))
         self.wait(lambda: not self.cluster.processes("web"), "its end")

@@ -54,7 +54,7 @@ class ActionsByRole(SecuredCase):
     def apply(self, name, **keys):
         if not self.workload(name):
             self.addCleanup(self.wait, lambda: not self.workload(name), f"{name} to end", 30)
-            self.addCleanup(self.ask, "stop", name)
+            self.addCleanup(self.ask, "delete", name)
         file = self.directory / "spec.yaml"
         file.write_text(json.dumps({"name": name, "command": SLEEPS, **keys}))
         self.ask("apply", "-f", file, status=0)

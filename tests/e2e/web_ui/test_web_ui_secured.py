@@ -27,7 +27,7 @@ class SecuredPage(SecuredCase):
         cls.browser = Browser("--ignore-certificate-errors")  # a real user would have imported the CA
         cls.addClassCleanup(cls.browser.close)
         cls.addClassCleanup(cls.wait, lambda: "web" not in cls.ask("workloads", status=0).stdout, "web to end")
-        cls.addClassCleanup(cls.ask, "stop", "web")
+        cls.addClassCleanup(cls.ask, "delete", "web")
 
     def setUp(self):
         (self.directory / "web.yaml").write_text(SPEC)

@@ -63,7 +63,7 @@ void HolderChecker::observe() {
 }
 
 void ReleaseChecker::on_hook(const NodeName& node, const agent::RunHook& hook, bool succeeds) {
-  if (!hook.spec.await_release) return;
+  if (hook.spec.await_release != true) return;
   if (hook.hook == agent::Hook::Release || hook.hook == agent::Hook::LateRelease) {
     if (succeeds) attached_.erase(node);
   } else if (hook.hook == agent::Hook::Acquire && attached_.insert(node).second) {

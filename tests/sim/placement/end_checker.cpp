@@ -135,6 +135,10 @@ std::vector<std::string> EndChecker::on_state(const ClusterState& state, const W
     if (!placement.lost || record == state.workloads.end() || node == state.nodes.end()) return;
     if (record->second.revision != placement.revision || record->second.roll.open()) return;
     if (node->second.state != NodeState::Failed || node->second.vacates()) return;
+    // A standby whose process has crashed has given its lease back.
+    if (!before.exclusive && before.status.standing == Standing::Standby &&
+        before.status.phase == Phase::Backoff)
+      return;
     const Setbacks& setbacks = record->second.setbacks;
     if (setbacks.empty() || setbacks == state_.workloads.at(placement.workload).setbacks) return;
     // The decision may have taken a long time to be committed.
@@ -184,7 +188,9 @@ bool EndChecker::has_cause_in_lease(const Host& host, const Process& process,
 
 std::string EndChecker::judge(const Host& host, const Process& process, Instant now) const {
   const auto found = state_.placements.find(process.instance);
-  if (host.leaving || process.hook_failed || found == state_.placements.end()) return "";
+  if (host.leaving || process.hook_failed || process.fails_liveness ||
+      found == state_.placements.end())
+    return "";
   const Placement& placement = found->second;
   const auto record = state_.workloads.find(placement.workload);
   if (placement.wanted == Wanted::Stop || record == state_.workloads.end()) return "";

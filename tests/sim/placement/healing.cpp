@@ -22,6 +22,7 @@ std::vector<WorkloadSpec> healed_workloads(bool may_move) {
     spec.command = {"service"};
     spec.replicas = name == "solo" || name == "only" ? 1 : 2;
     spec.exclusive = name == "only";
+    spec.stop_grace = 10s;  // kServedWithin includes a stop that takes its whole time
     if (may_move && spec.replicas == 1) spec.restart.elsewhere = true;
     spec.readiness.emplace().kind = ProbeKind::Exec;
     spec.readiness->command = {"ready"};

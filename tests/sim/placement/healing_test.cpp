@@ -490,7 +490,7 @@ TEST_F(Heals, AProcessWhoseExitIsNotReportedGivesUpItsLease) {
   world->withhold("n4", *std::ranges::find(all, "SignalProcess", &Answers::effect), std::nullopt);
   world->write(world->coordinator(), MaintainNode{"n4", Maintenance::Draining, 1h});
   world->run_for(2s);
-  EXPECT_TRUE(is_served_within(16s));
+  EXPECT_TRUE(is_served_within(kDefaultStopGrace + 6s));
   world->run_for(30s);
   EXPECT_EQ(nodes_of(), Nodes{"n5"});
 }

@@ -13,6 +13,9 @@ constexpr Duration kLookAgain = std::chrono::milliseconds(50);
 }  // namespace
 
 void World::act(HostId id, Host& host, agent::StartProcess& effect) {
+  if (effect.only_downloads)
+    return post(id, host.life, options_.exec,
+                agent::ProcessNotStarted{effect.instance, effect.attempt, {}, true});
   // Whether a process has read what changes from now on, nobody can tell.
   std::string files = is_configured(effect.spec) ? files_text(host.files[effect.instance]) : "";
   spawn(id, host.life, std::move(effect), std::move(files));
@@ -143,6 +146,10 @@ void World::act(HostId id, Host& host, agent::RunProbe& effect) {
       std::any_of(host.processes.begin(), host.processes.end(), [&](const auto& entry) {
         return entry.second.instance == effect.instance && answers(names_[id], entry.second);
       });
+  for (auto& [pid, process] : host.processes) {
+    if (process.instance == effect.instance && effect.role == health::ProbeRole::Liveness)
+      process.fails_liveness = !runs;
+  }
   const auto result = runs ? health::CheckResult::Passed : health::CheckResult::Failed;
   post(id, host.life, kCheck,
        agent::ProbeEnded{effect.instance, effect.role, effect.id, result, ""});

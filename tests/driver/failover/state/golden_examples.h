@@ -59,6 +59,8 @@ class Examples {
     written_defaults();
     for (CommandBody& body : outage_examples(at_, kOutagesAt))
       add(std::move(body), {}, {}, 0, kRelease0_12);
+    for (CommandBody& body : permit_examples(at_, kPermitInstance))
+      add(std::move(body), {}, {}, 0, kRelease0_13);
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 

@@ -1,5 +1,5 @@
-// The commands of state versions 12 and 13 in the golden log (see golden_log.h): manifests,
-// transactions, heartbeats, planned downtime and outages.
+// The commands of state versions 12 to 14 in the golden log (see golden_log.h): manifests,
+// transactions, heartbeats, planned downtime, outages and start permits.
 #pragma once
 
 #include <memory>
@@ -80,6 +80,36 @@ inline std::vector<CommandBody> outage_examples(WallTime now, std::uint64_t inde
   return {PutCheck{front}, ChangeChecks{{{"front", index, CheckState::Passing}}},
           ChangeChecks{{{"front", index, CheckState::Failing, "refused", {}, now + 2500ms}}},
           RecordOutages{{{"healed", {{now, {}, "5xx", OutageReason::FailedRequests}}}}}};
+}
+
+inline constexpr InstanceId kPermitInstance = 20;
+
+// A job with values that were defaults before. Its attempt, `instance`, begins, and is lost.
+inline std::vector<CommandBody> permit_examples(WallTime now, InstanceId instance) {
+  NodeInfo node;
+  node.name = "n30";
+  node.rpc = {"10.0.0.30", 7947};
+  node.drivers = {"podman"};
+  node.state_version = kRelease0_13;
+  WorkloadSpec bill;
+  bill.name = "bill";
+  bill.driver = "podman";
+  bill.image = "registry.example/bill:latest";
+  bill.restart.when = RestartWhen::Never;
+  bill.stop_grace = kFormerStopGrace;
+  bill.job = JobSpec{.retries = kFormerRetries};
+  InstanceStatus status{.instance = instance, .phase = Phase::Starting, .at = now, .why = {}};
+  status.asks_to_begin = true;
+  InstanceStatus later = status;
+  later.image = ImageBuild{"x86_64", "0a1b", "sha256:2c3d", true};
+  later.killed_at = now;
+  later.killed_after = kFormerStopGrace;
+  return {NodeUp{node},
+          PutWorkload{bill},
+          PlaceInstance{.workload = "bill", .node = "n30", .reason = "run 1", .run = 1},
+          ReportInstances{{status}},
+          ReportInstances{{later}},
+          AdvanceRun{"bill", 1, {{"", instance, TaskEnd::Lost, "is lost with its node"}}}};
 }
 
 }  // namespace muster::golden

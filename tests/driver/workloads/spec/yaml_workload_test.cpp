@@ -81,7 +81,7 @@ TEST(YamlWorkload, TheSettingsThatTheExampleLeavesOutAreTheDefaults) {
   EXPECT_EQ(spec.driver, defaults.driver);
   EXPECT_EQ(spec.restart.when, defaults.restart.when);
   EXPECT_EQ(spec.restart.cap, defaults.restart.cap);
-  EXPECT_EQ(spec.stop_grace, defaults.stop_grace);
+  EXPECT_EQ(spec.stop_grace, Duration(30s));  // an example: no value stands for the default
   EXPECT_EQ(spec.liveness.value().scheme, probe.scheme);
   EXPECT_EQ(spec.liveness->initial_delay, probe.initial_delay);
   EXPECT_EQ(spec.liveness->success_threshold, probe.success_threshold);

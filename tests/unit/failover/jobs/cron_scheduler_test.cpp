@@ -113,33 +113,33 @@ TEST_F(JobTest, ThreeGoodRunsAndOneThatFailedAreKept) {
   EXPECT_EQ(runs(), "failed@2 succeeded@4 succeeded@5 succeeded@6 ");
 }
 
-TEST_F(JobTest, RetriesAreDelayedAndALostNodeCostsNoRetry) {
-  backup.job = JobSpec{.retries = 1};
+TEST_F(JobTest, RetriesAreDelayedAndALostNodeCostsOne) {
+  backup.job = JobSpec{.retries = 2};
   begin();
+  placement(1).permit = StartPermit::Given;
   fails(node_of(1));
   finish();
   after(59s);
   EXPECT_EQ(state.next_instance, 2U) << "its node is awaited";
   after(1s);
-  ends(2, false, kUnwatched);
-  const NodeName first = node_of(3);
-  ends(3, true);
-  after(9s);
+  const NodeName first = node_of(2);
+  ends(2, true);
+  after(19s);
   EXPECT_EQ(copies("backup"), Ids{});
   after(1s);
-  EXPECT_NE(node_of(4), first);
-  ends(4, true);
+  EXPECT_NE(node_of(3), first);
+  ends(3, true);
   EXPECT_EQ(runs(), "failed@0 ");
 }
 
-TEST_F(JobTest, ARunFailsAfterThreeUnknownOutcomesAndARetryCanBeStartedEarly) {
-  backup.job = JobSpec{.retries = 5};
+TEST_F(JobTest, AnUnknownOutcomeIsAFailureAndARetryCanBeStartedEarly) {
+  backup.job = JobSpec{.retries = 1};
   begin();
   ends(1, true);
   EXPECT_EQ(copies("backup"), Ids{});
   now(SteerJob{"backup"});
   finish();
-  for (const InstanceId id : {2U, 3U, 4U}) ends(id, false, kUnwatched);
+  ends(2, true, kUnwatched);
   EXPECT_EQ(runs(), "failed@0 ");
 }
 

@@ -275,7 +275,7 @@ TEST_F(CheckRunnerTest, RunsStoredChecksWhenTheCoordinatorIsLostBeforeItsOrders)
 TEST_F(CheckRunnerTest, CountsActionAttemptsFromBeforeAnAgentRestart) {
   spec.probe.failure_threshold = 1;
   spec.on_failure = CheckAction{.run = {"repair"}, .attempts = 2};
-  runner.restore({{{spec, 1}, {{wall.wall_at(now - 1min)}}}}, now);
+  runner.restore({{{spec, 1}, {{wall.wall_at(now - 1min)}}, true}}, now);
   order();
   EXPECT_EQ(run({Failing}).action, "repair, attempt 2 of 2");
   EXPECT_EQ(saved.at("shop").attempts.size(), 2U);
@@ -368,6 +368,7 @@ TEST_F(CheckRunnerTest, AnActionIsRepeatedUpToItsAttemptsAndAgainAfterItsInterva
   spec.probe.failure_threshold = 2;
   spec.probe.initial_delay = 1ms;
   spec.on_failure = CheckAction{.restart_unit = "web.service", .attempts = 2, .interval = 10s};
+  spec.constraints = {{"node", true, "n1"}};
   order();
   EXPECT_EQ(run({Failing, Failing}).action, "restart of web.service, attempt 1 of 2");
   run({Failing, Failing});
@@ -385,6 +386,7 @@ TEST_F(CheckRunnerTest, AnActionIsRepeatedUpToItsAttemptsAndAgainAfterItsInterva
 
 TEST_F(CheckRunnerTest, WhatAnActionHasStartedGetsTimeUntilItHasPassed) {
   spec.on_failure = CheckAction{.run = {"/bin/repair"}};
+  spec.constraints = {{"node", true, "n1"}};
   order();
   run({Failing, Failing, Failing});
   runner.on(ActionEnded{spec.name, actions.at(0).run, ""}, now);
@@ -396,8 +398,18 @@ TEST_F(CheckRunnerTest, WhatAnActionHasStartedGetsTimeUntilItHasPassed) {
   EXPECT_EQ(actions.at(2).start_time, 3s) << "a unit that is older than the good run has started";
 }
 
+TEST_F(CheckRunnerTest, WithoutConstraintsAnActionRunsOnlyWhereTheCheckHasPassed) {
+  spec.on_failure = CheckAction{.run = {"repair"}};
+  order();
+  EXPECT_TRUE(run({Failing, Failing, Failing}).action.starts_with("repair is refused: "));
+  EXPECT_TRUE(actions.empty());
+  EXPECT_EQ(run({Passing, Failing, Failing, Failing}).action, "repair, attempt 1 of 3");
+  EXPECT_TRUE(saved.at("shop").has_passed);
+}
+
 TEST_F(CheckRunnerTest, AnActionThatIsPutOffIsNoAttempt) {
   spec.on_failure = CheckAction{.restart_unit = "web.service", .attempts = 1};
+  spec.constraints = {{"node", true, "n1"}};
   order();
   run({Failing, Failing, Failing});
   EXPECT_EQ(actions.at(0).start_time, 90s);

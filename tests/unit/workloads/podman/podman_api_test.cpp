@@ -96,13 +96,30 @@ TEST(PodmanApi, ParsesTheContainerState) {
   EXPECT_EQ(runs->stop_signal, "SIGQUIT");
 }
 
+TEST(PodmanApi, SplitsTheNameOfAnImage) {
+  for (const char* image : {"r.example:5000/shop", "r.example:5000/shop:latest"}) {
+    EXPECT_EQ(repository_of(image), "r.example:5000/shop");
+    EXPECT_TRUE(names_latest(image)) << image;
+  }
+  for (const char* image : {"shop:1.4", "shop@sha256:0a", "shop:latest@sha256:0a"}) {
+    EXPECT_EQ(repository_of(image), "shop");
+    EXPECT_FALSE(names_latest(image)) << image;
+  }
+}
+
+TEST(PodmanApi, NoRegistryHasAnImageThatWasBuiltOnANode) {
+  EXPECT_EQ(read_image(R"({"Digest": "sha256:0a", "RepoTags": ["localhost/shop:1"]})").digest, "");
+  EXPECT_EQ(read_image(R"({"Digest": "sha256:0a", "RepoTags": ["localhost:5000/shop:1"]})").digest,
+            "sha256:0a");
+}
+
 TEST(PodmanApi, RejectsMalformedResponses) {
   for (const char* odd :
        {"", "[", "null", "[]", "7", "{}", R"({"Id": 5})", R"({"Id": "a", "State": []})",
         R"({"Id": "a", "State": {"Status": 1.5}})"}) {
     EXPECT_FALSE(read_container(odd)) << odd;
     EXPECT_FALSE(read_exec(odd)) << odd;
-    EXPECT_EQ(image_architecture(odd), "");
+    EXPECT_EQ(read_image(odd).architecture, "");
     EXPECT_FALSE(read_pull(odd)) << odd;
   }
   const auto wild = read_container(R"({"Id": "a", "State": {"Status": "running", "Pid": -5,

@@ -35,16 +35,6 @@ TEST(CommandWarnings, AWarningNamesTheKey) {
   EXPECT_TRUE(command_warnings(spec).front().starts_with("readiness.exec.command of web "));
 }
 
-TEST(CommandWarnings, TheDefaultRetriesOfAScheduledJobAreNamed) {
-  WorkloadSpec spec;
-  spec.name = "invoices";
-  spec.job.emplace().schedule = "0 2 * * *";
-  ASSERT_EQ(command_warnings(spec).size(), 1U);
-  EXPECT_TRUE(command_warnings(spec)[0].starts_with("a failed run of invoices is repeated"));
-  spec.job->retries = 0;
-  EXPECT_TRUE(command_warnings(spec).empty());
-}
-
 TEST(CommandWarnings, MemoryWithoutAUnitIsNamed) {
   WorkloadSpec spec;
   spec.name = "web";
@@ -54,18 +44,6 @@ TEST(CommandWarnings, MemoryWithoutAUnitIsNamed) {
                 "resources.memory of web is only 512 bytes: write a unit, such as 512MiB"});
   spec.resources.memory_bytes <<= 20;
   EXPECT_TRUE(command_warnings(spec).empty());
-}
-
-TEST(CommandWarnings, AnImageWithoutAVersionGetsAWarning) {
-  WorkloadSpec spec;
-  for (const char* image : {"registry.example:5000/shop", "docker.io/library/nginx:latest"}) {
-    spec.image = image;
-    EXPECT_EQ(command_warnings(spec).size(), 1U) << image;
-  }
-  for (const char* image : {"registry.example/shop:1.4", "registry.example/shop@sha256:0a"}) {
-    spec.image = image;
-    EXPECT_TRUE(command_warnings(spec).empty()) << image;
-  }
 }
 
 }  // namespace

@@ -71,7 +71,7 @@ TEST_F(ContractTest, APassedStartupProbeRunsAgainOnlyForANewProcess) {
 
 TEST_F(ContractTest, ANewProcessStartsWithoutProbeFailures) {
   rpc::Assignment item = run(1);
-  item.spec.liveness = probe(2);
+  item.spec.liveness = delayed_probe(2);
   running(item);
   check(asked(ProbeRole::Liveness), false);
   exited(100);
@@ -94,13 +94,33 @@ TEST_F(ContractTest, OnlyTheReadinessProbeRunsDuringAStop) {
   EXPECT_EQ(phase(), Phase::Stopping);
 }
 
+TEST_F(ContractTest, AnAttemptAsksForItsPermitAfterItsDownloadsAndStoresItBeforeItsStart) {
+  rpc::Assignment item = run(1);
+  item.spec.image = "registry.example/bill:1";
+  item.spec.restart.when = RestartWhen::Never;
+  item.permit = StartPermit::Withheld;
+  begin();
+  assign({item});
+  saved(1);
+  EXPECT_TRUE(only<StartProcess>().at(0).only_downloads);
+  EXPECT_FALSE(status().asks_to_begin);
+  supervisor->on(ProcessNotStarted{1, 1, {}, true}, now);
+  EXPECT_TRUE(status().asks_to_begin);
+  item.permit = StartPermit::Given;
+  assign({item});
+  EXPECT_TRUE(only<StartProcess>().empty());
+  EXPECT_EQ(only<SaveInstance>().at(0).stored.assignment.permit, StartPermit::Given);
+  saved(1);
+  EXPECT_FALSE(only<StartProcess>().at(0).only_downloads);
+}
+
 TEST_F(ContractTest, ARestartedAgentSpreadsOutTheFirstProbes) {
   rpc::Assignment item = run(1);
   item.spec.liveness = probe(1);
   item.spec.readiness = probe(1);
   std::set<Instant> first;
   for (int attempt = 0; attempt < 20; ++attempt) {
-    begin({{{item, 100, 5, 0}, true}});
+    begin({{{.assignment = item, .pid = 100, .start_time = 5, .started = true}, true}});
     EXPECT_LT(supervisor->deadline(), now + 1s) << "within a period";
     first.insert(supervisor->deadline());
   }

@@ -59,7 +59,7 @@ TEST_F(SupervisorDrivers, TheStatusShowsTheProgressOfAStart) {
 
 TEST_F(SupervisorDrivers, ProbesBeginWhenTheInstanceIsUpAndRestartWithANewProcess) {
   rpc::Assignment probed = unit();
-  probed.spec.liveness = probe(1);
+  probed.spec.liveness = delayed_probe(1);
   begin();
   assign({probed});
   saved(1);

@@ -32,6 +32,12 @@ struct SupervisorTest : testing::Test {
     made.failure_threshold = failures;
     return made;
   }
+  // A liveness probe that judges a process before its first pass.
+  static ProbeSpec delayed_probe(int failures) {
+    ProbeSpec made = probe(failures);
+    made.initial_delay = 1ms;
+    return made;
+  }
   void begin(const std::vector<RecoveredInstance>& recovered = {}) {
     supervisor.emplace("lab", "n1", "10.0.0.1", wall, rng, recovered, now);
     take();

@@ -130,7 +130,7 @@ TEST_F(HooksTest, AFailedPreStopIsReportedAndDoesNotPreventTheStop) {
 
 TEST_F(HooksTest, APreStopRunsOnceEvenIfTheStopIsRequestedAgain) {
   rpc::Assignment item = hooked(false, true);
-  item.spec.liveness = probe(1);
+  item.spec.liveness = delayed_probe(1);
   running(item);
   next();
   check(only<RunProbe>()[0], false);

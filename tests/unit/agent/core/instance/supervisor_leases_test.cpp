@@ -145,8 +145,11 @@ TEST_F(SupervisorLeases, AMemberWhosePromotionFailsIsEndedBeforeTheLeaseIsGivenB
   EXPECT_EQ(only<SignalProcess>().size(), 1U);
   EXPECT_TRUE(only<WantLease>().empty());
   exited(100);
-  EXPECT_FALSE(only<WantLease>().at(0).wanted);
   EXPECT_EQ(status().why, "promote failed: exit 1");
+  EXPECT_TRUE(only<WantLease>().empty());
+  EXPECT_EQ(only<RunHook>().at(0).hook, Hook::FinalDemote);
+  hook_ended(only<RunHook>().at(0), true);
+  EXPECT_FALSE(only<WantLease>().at(0).wanted);
 }
 
 TEST_F(SupervisorLeases, AnActiveMemberThatIsStoppedIsDemotedFirst) {
@@ -162,21 +165,25 @@ TEST_F(SupervisorLeases, AnActiveUnitThatIsRestartedByHandIsPromotedAgain) {
   member_is_active();
   supervisor->on(ProcessChanged{1, 100, 5, Progress::Ending}, now);
   supervisor->on(ProcessChanged{1, 101, 6, Progress::Up}, now);
-  saved(1);  // completes the save that records that the unit has stopped serving
-  saved(1);
-  saved(1);
+  take();
+  EXPECT_EQ(only<RunHook>().at(0).hook, Hook::FinalDemote);
+  hook_ended(only<RunHook>().at(0), true);
+  for (int saves = 0; saves < 10 && only<RunHook>().empty(); ++saves) saved(1);
   EXPECT_EQ(only<RunHook>().at(0).hook, Hook::Promote);
 }
 
 TEST_F(SupervisorLeases, ADemoteThatRestartsItsUnitGivesTheLeaseBack) {
   member_is_active();
   assign({member(false)});
+  const RunHook demote = only<RunHook>().at(0);
   supervisor->on(ProcessChanged{1, 100, 5, Progress::Ending}, now);
   take();
   EXPECT_TRUE(only<EndHook>().empty());
   supervisor->on(ProcessChanged{1, 101, 6, Progress::Up}, now);
   take();
   EXPECT_EQ(status().standing, Standing::Standby);
+  EXPECT_TRUE(only<EndHook>().empty() && only<RunHook>().empty());
+  hook_ended(demote, true);
   EXPECT_FALSE(only<WantLease>().at(0).wanted);
 }
 

@@ -54,7 +54,7 @@ TEST_F(SupervisorTest, ReportsOnceThatItsProbeOnlyTimesOut) {
 
 TEST_F(SupervisorTest, AFailedLivenessEndsItWithGraceThenKillThenBackOff) {
   rpc::Assignment item = run(1);
-  item.spec.liveness = probe(2);
+  item.spec.liveness = delayed_probe(2);
   running(item);
   for (int failures = 0; failures < 2; ++failures) {
     EXPECT_TRUE(only<SignalProcess>().empty());
@@ -76,7 +76,7 @@ TEST_F(SupervisorTest, AFailedLivenessEndsItWithGraceThenKillThenBackOff) {
 TEST_F(SupervisorTest, AnInstanceThatStaysReadyServesUntilItsLivenessProbeStopsIt) {
   rpc::Assignment item = run(1);
   item.spec.readiness = probe(1);
-  item.spec.liveness = probe(10);
+  item.spec.liveness = delayed_probe(10);
   running(item);
   for (int step = 0; step < 100 && phase() != Phase::Stopping && !status().failures; ++step) {
     next();
@@ -104,7 +104,7 @@ TEST_F(SupervisorTest, TheOutageOfAnInstanceThatHangsAndThenExitsBeginsWithItsFi
 
 TEST_F(SupervisorTest, ACleanEndAfterAFailedLivenessIsAFailureAllTheSame) {
   rpc::Assignment item = run(1);
-  item.spec.liveness = probe(1);
+  item.spec.liveness = delayed_probe(1);
   item.spec.restart.when = RestartWhen::OnFailure;
   running(item);
   next();
@@ -194,8 +194,7 @@ TEST_F(SupervisorTest, AStartWhoseChecksOutlastTheirPeriodGoesOnUnderTheNextAgen
 
 TEST_F(SupervisorTest, ADoomedProcessDoesNotBecomeReady) {
   rpc::Assignment item = run(1);
-  item.spec.liveness = probe(1);
-  item.spec.readiness = probe(1);
+  item.spec.liveness = item.spec.readiness = delayed_probe(1);
   running(item);
   next();
   const auto asked = only<RunProbe>();
@@ -207,7 +206,7 @@ TEST_F(SupervisorTest, ADoomedProcessDoesNotBecomeReady) {
 
 TEST_F(SupervisorTest, ACheckThatCouldNotBeMadeKillsNothingAndIsCounted) {
   rpc::Assignment item = run(1);
-  item.spec.liveness = probe(1);
+  item.spec.liveness = delayed_probe(1);
   running(item);
   next();
   for (int attempt = 0; attempt < 4; ++attempt) {
@@ -410,7 +409,7 @@ TEST_F(SupervisorTest, ARegistrationSaysEverythingThatRuns) {
 
 TEST_F(SupervisorTest, ABusyMachineKillsNobodyAndSaysSoOnce) {
   rpc::Assignment item = run(1);
-  item.spec.liveness = probe(1);
+  item.spec.liveness = delayed_probe(1);
   running(item);
   const std::string why =
       "liveness probe fails, which does not count while this machine is short of CPU time";

@@ -23,8 +23,8 @@
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/core/instance/instance.h"
-#include "agent/runtime/workloads/stray_units.h"
-#include "agent/runtime/workloads/unit_state.h"
+#include "agent/runtime/units/stray_units.h"
+#include "agent/runtime/units/unit_state.h"
 #include "base/error.h"
 
 namespace muster::agent {
@@ -95,8 +95,8 @@ class UnitInstances {
 
   // Oldest first. Each take function empties its queue.
   [[nodiscard]] std::vector<UnitOrder> take_orders();
-  // ProcessStarted, ProcessNotStarted, ProcessChanged, ProcessExited, without start times; and
-  // ComponentChanged.
+  // ProcessStarted, ProcessNotStarted, ProcessChanged, ProcessExited, without start times;
+  // ProcessDescribed and ComponentChanged.
   [[nodiscard]] std::vector<Event> take_events();
   [[nodiscard]] std::vector<std::string> take_warnings() { return std::exchange(warnings_, {}); }
   // Transient services that are no longer instances.

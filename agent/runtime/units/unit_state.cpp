@@ -1,4 +1,6 @@
-#include "agent/runtime/workloads/unit_state.h"
+#include "agent/runtime/units/unit_state.h"
+
+#include <algorithm>
 
 namespace muster::agent {
 namespace {
@@ -63,6 +65,11 @@ UnitSummary summarize_unit(const UnitState& state) {
 }
 
 bool ended_by_signal(const UnitState& state) { return state.exit_code > kExited; }
+
+Duration stop_timeout_of(const UnitState& state) {
+  constexpr std::uint64_t kLongest = std::chrono::microseconds(std::chrono::days(1)).count();
+  return std::chrono::microseconds(std::min(state.stop_timeout, kLongest));
+}
 
 std::string why_unit_is_unusable(const std::string& unit, const UnitState& state) {
   if (state.load == "loaded") {

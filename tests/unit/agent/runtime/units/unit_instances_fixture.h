@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "agent/runtime/workloads/unit_instances.h"
+#include "agent/runtime/units/unit_instances.h"
 
 namespace muster::agent {
 

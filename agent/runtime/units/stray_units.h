@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "agent/core/events.h"
-#include "agent/runtime/workloads/unit_state.h"
+#include "agent/runtime/units/unit_state.h"
 #include "base/model/rpc.h"
 
 namespace muster::agent {

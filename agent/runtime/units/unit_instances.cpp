@@ -1,4 +1,4 @@
-#include "agent/runtime/workloads/unit_instances.h"
+#include "agent/runtime/units/unit_instances.h"
 
 #include <algorithm>
 #include <utility>
@@ -240,6 +240,8 @@ void UnitInstances::on_read(const std::string& unit, const UnitState& state) {
   if (at == entries_.end()) return judge_stray(unit, state);
   Entry& entry = at->second;
   entry.reading = false;
+  if (!entry.command && state.stop_timeout != 0)
+    events_.emplace_back(ProcessDescribed{entry.instance, stop_timeout_of(state)});
   entry.state = state;
   if (entry.order && !entry.asked) return begin(at);
   if (!entry.job.empty() && state.job == 0) {  // a reload can drop a job silently
@@ -454,8 +456,10 @@ void UnitInstances::clear(Entries::iterator at) {
 
 void UnitInstances::end(Entries::iterator at, const UnitSummary& summary) {
   const Entry& entry = at->second;
-  events_.emplace_back(
-      ProcessExited{entry.instance, entry.pid, summary.failed, summary.why, summary.next});
+  const bool is_killed = entry.stopping && !entry.command && entry.state.result == "timeout";
+  events_.emplace_back(ProcessExited{entry.instance, entry.pid, summary.failed, summary.why,
+                                     summary.next,
+                                     is_killed ? stop_timeout_of(entry.state) : Duration{0}});
   forget(at);
 }
 

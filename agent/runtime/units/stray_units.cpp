@@ -1,4 +1,4 @@
-#include "agent/runtime/workloads/stray_units.h"
+#include "agent/runtime/units/stray_units.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "agent/runtime/workloads/unit_instances.h"
+#include "agent/runtime/units/unit_instances.h"
 
 #include "unit_instances_fixture.h"
 

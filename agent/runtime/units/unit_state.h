@@ -36,6 +36,7 @@ struct UnitState {
   // When it last became active, and when it last ceased to be; in microseconds since the boot.
   std::uint64_t active_from = 0;
   std::uint64_t active_until = 0;
+  std::uint64_t stop_timeout = 0;  // TimeoutStopSec=, in microseconds; 0 if unknown
   std::string bound_to;  // one unit of BindsTo=, whose crash stops this one; empty if none
   std::string part;      // one NAME@INSTANCE that has PartOf= for this unit; empty if none
   bool operator==(const UnitState&) const = default;
@@ -49,6 +50,8 @@ struct UnitSummary {
 };
 [[nodiscard]] UnitSummary summarize_unit(const UnitState& state);
 [[nodiscard]] bool ended_by_signal(const UnitState& state);  // about the unit's last main process
+
+[[nodiscard]] Duration stop_timeout_of(const UnitState& state);  // a day for `infinity`
 
 // Why the unit cannot be started on this node until an operator fixes it. Empty if it can.
 [[nodiscard]] std::string why_unit_is_unusable(const std::string& unit, const UnitState& state);

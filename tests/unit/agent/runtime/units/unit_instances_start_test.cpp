@@ -1,5 +1,5 @@
 // Tests the start of units and commands.
-#include "agent/runtime/workloads/unit_instances.h"
+#include "agent/runtime/units/unit_instances.h"
 #include "unit_instances_fixture.h"
 
 namespace muster::agent {

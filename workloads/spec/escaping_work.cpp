@@ -1,0 +1,92 @@
+#include "workloads/spec/escaping_work.h"
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+#include "base/text.h"
+
+namespace muster::workloads {
+namespace {
+
+bool starts_containers(std::string_view word) {
+  return word == "run" || word == "start" || word == "up" || word == "play";
+}
+
+// What follows such a word is not the name of a subcommand any more.
+bool runs_in_existing_container(std::string_view word) { return word == "exec"; }
+
+// With these options, podman leaves the container in the control group of its caller.
+bool keeps_control_group(std::string_view word) {
+  return word == "--cgroups=split" || word == "--cgroups=disabled";
+}
+
+bool is_shell_script(std::string_view text) {
+  return text.starts_with("#!") &&
+         std::ranges::any_of(split(text.substr(0, text.find('\n')), " "), is_shell);
+}
+
+// `command` is a simple command of the shell.
+std::string escaping_start_in_words(std::string_view command) {
+  const std::string program = program_in({"sh", std::string(command)}, escapes_fencing);
+  if (program.empty()) return "";
+  std::vector<std::string_view> words = split_nonempty(command, " ");
+  const auto names_it = [&](std::string_view word) { return word.ends_with(program); };
+  words.erase(words.begin(), std::ranges::find_if(words, names_it));
+  if (!words.empty()) words.front() = program;
+  return escaping_start(words);
+}
+
+}  // namespace
+
+bool is_shell(std::string_view program) {
+  constexpr auto kShells = std::to_array<std::string_view>({"sh", "ash", "bash", "dash", "zsh"});
+  return std::ranges::contains(kShells, program.substr(program.rfind('/') + 1));
+}
+
+std::string escaping_start(std::span<const std::string_view> arguments) {
+  if (arguments.empty()) return "";
+  std::string program(arguments.front().substr(arguments.front().rfind('/') + 1));
+  if (program == "systemd-run") return program;
+  if (program == "ssh" || !escapes_fencing(program) ||
+      std::ranges::any_of(arguments, keeps_control_group))
+    return "";
+  const auto verb = std::ranges::find_if(arguments, [](std::string_view word) {
+    return starts_containers(word) || runs_in_existing_container(word);
+  });
+  if (verb == arguments.end() || !starts_containers(*verb)) return "";
+  return program.append(" ").append(*verb);
+}
+
+std::string escaping_start_in_script(std::string_view text) {
+  if (!is_shell_script(text)) return "";
+  std::string command;
+  for (const std::string_view line : split(text, "\n")) {
+    if (trim(line).starts_with('#')) continue;
+    command.append(trim_end(line, "\\")).append(" ");
+    if (line.ends_with('\\')) continue;
+    std::ranges::replace(command, '\t', ' ');
+    for (const std::string_view simple : split_nonempty(command, ";&|")) {
+      if (std::string start = escaping_start_in_words(simple); !start.empty()) return start;
+    }
+    command.clear();
+  }
+  return "";
+}
+
+std::string escape_in_command(const std::vector<std::string>& command) {
+  std::string program = program_in(command, escapes_fencing);
+  if (program.empty()) return "";
+  if (is_shell(command.front()))
+    return escaping_start_in_script("#!/bin/sh\n" + join(command, "\n"));
+  const bool only_forwards = program == "ssh" && std::ranges::contains(command, "-N");
+  return only_forwards || std::ranges::any_of(command, keeps_control_group) ? "" : program;
+}
+
+std::string escape_text(const std::string& finding) {
+  return finding +
+         ", whose work muster cannot stop, so it could run twice: use `driver: podman` with "
+         "`image` for a container, `user` for another user, or run the program itself";
+}
+
+}  // namespace muster::workloads

@@ -105,13 +105,14 @@ CommandBody RandomCommands::join_node() {
 CommandBody RandomCommands::lose_node() {
   switch (below(8)) {
     case 0: return NodeLeft{node()};
-    case 1:
+    case 1: {
       if (rng_.chance(50)) return NodeCutOff{node(), rng_.chance(60)};
-      return SetConditions{
-          node(), rng_.chance(40) ? NodeConditions()
-                                  : NodeConditions{{static_cast<ConditionKind>(rng_.below(
-                                                        std::uint64_t{kConditionTraits.size()})),
-                                                    "sick", "eth0"}}};
+      SetConditions set{node(), {}};
+      if (rng_.chance(40)) return set;
+      const std::uint64_t kind = rng_.below(std::uint64_t{kConditionTraits.size()});
+      set.conditions.push_back({static_cast<ConditionKind>(kind), "sick", "eth0"});
+      return set;
+    }
     case 2: return NodeShutdownNotice{node(), {rng_.chance(50) ? 0U : 5000U}};
     default: return NodeFailed{node(), "silent"};
   }

@@ -10,7 +10,8 @@ import cluster as harness
 import lan
 
 # The CLI finds its own agent through /etc/muster/muster.yaml.
-AS_ROOT_THERE = 'mount -t tmpfs none /etc; mkdir /etc/muster; cp "$0" /etc/muster/muster.yaml; exec "$@"'
+AS_ROOT_THERE = ('exec 3</etc/ld.so.cache; mount -t tmpfs none /etc; cat <&3 >/etc/ld.so.cache; exec 3<&-; '
+                 'mkdir /etc/muster; cp "$0" /etc/muster/muster.yaml; exec "$@"')
 
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")

@@ -34,7 +34,7 @@ install(FILES ${generated_docs}/muster.fish DESTINATION ${CMAKE_INSTALL_DATADIR}
 # The manual: the contents of docs/, with README.md and the examples in the same directory.
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING REGEX "\\.(md|png|svg|yaml)$")
 install(DIRECTORY systemd/examples/ DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING REGEX "\\.(py|sh|yaml)$")
-install(FILES README.md systemd/muster.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES README.md CHANGELOG.md systemd/muster.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(CODE "set(manual \"${CMAKE_INSTALL_DOCDIR}\")")
 install(CODE "set(doc_links \"${Python3_EXECUTABLE}\" \"${PROJECT_SOURCE_DIR}/cmake/doc_links.py\")")
 install(CODE [[

@@ -75,7 +75,7 @@ class Compiler:
         return subprocess.run([self.program, option], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
 
     def copy_library(self, name: str, directory: pathlib.Path) -> pathlib.Path:
-        """Copies a runtime library without its debugging information and its own search path."""
+        """Installs a runtime library without its debugging information and its own search path."""
         source = pathlib.Path(self.ask(f"-print-file-name={name}"))
         if not source.is_absolute():  # the compiler repeats a name that it does not find
             sys.exit(f"bundle.py: {self.program} has no {name}")

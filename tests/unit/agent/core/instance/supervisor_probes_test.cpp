@@ -217,7 +217,8 @@ TEST_F(SupervisorTest, ACheckThatCouldNotBeMadeKillsNothingAndIsCounted) {
     EXPECT_TRUE(only<SignalProcess>().empty());
     next();
   }
-  check(only<RunProbe>()[0], CheckResult::Failed);
+  if (only<RunProbe>().empty()) next();  // the report of its blindness was due first
+  check(only<RunProbe>().at(0), CheckResult::Failed);
   EXPECT_EQ(only<SignalProcess>().size(), 1U);
 }
 

@@ -50,7 +50,7 @@ def rewrite(page: pathlib.Path, place: pathlib.Path, directory: pathlib.Path) ->
 
 
 def main(directory: pathlib.Path) -> None:
-    for page in (ROOT / "README.md", *(ROOT / "docs").rglob("*.md")):
+    for page in (*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")):
         if place := installed(page, directory):
             if place.samefile(page):
                 sys.exit(f"{place} is the source file {page} itself, and is not rewritten")

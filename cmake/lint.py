@@ -5,9 +5,9 @@
   lint.py sources BUILD [REVISION | all [FOLDER]] clang-tidy, and a check that each file compiles alone
   lint.py sources BUILD --record                  the same, and if it passes, moves LAST_CHECKED to HEAD
 
-`sources` covers the product's files that differ from REVISION, by default LAST_CHECKED. BUILD is a configured
-build directory that compiles each source separately. Files that existed in the first release, under any name, get
-only the compiler's warnings.
+`sources` covers the C++ files of the product and the tests that differ from REVISION, by default LAST_CHECKED, in more
+than the paths of moved files. BUILD is a configured build directory that compiles each source separately. Files that
+existed in the first release, under any name, get only the compiler's warnings.
 """
 from __future__ import annotations
 
@@ -31,9 +31,12 @@ LAST_CHECKED = "cmake/lint_checked.txt"  # its last line is a commit; by default
 EXCEPTIONS = "cmake/lint_exceptions.txt"
 NO_HISTORY = 77  # the exit status that .ci/run reports as skipped
 CORES = len(os.sched_getaffinity(0))
+CPP_PATH = re.compile(r"[\w/]+\.(?:h|cpp)\b")
 FINDING = re.compile(r"^(/.+?):(\d+):\d+: (?:error|warning): (.*?) \[([\w.,-]+)\]$", re.MULTILINE)
 # clang-tidy refuses to run unless one of its own checks is enabled.
 WARNINGS_ONLY = "--checks=-*,clang-diagnostic-*,misc-unused-alias-decls"
+# GoogleTest's macros branch at every assertion, which exhausts the analyzer. Tests run under sanitizers instead.
+FOR_TESTS = "--checks=-clang-analyzer-*"
 # Asio 1.22 does not detect coroutines when clang is used with libstdc++.
 CLANG_FLAGS = ("-DASIO_HAS_CO_AWAIT", "-DASIO_HAS_STD_COROUTINE", "-Wno-unknown-warning-option",
                "-Wno-unused-command-line-argument", "-Wno-error")  # an error would stop the analyzer
@@ -65,16 +68,38 @@ def files_since(revision: str | None) -> set[str]:
     return {name for name in known + git("ls-files", "--others", "--exclude-standard") if (ROOT / name).is_file()}
 
 
+@functools.cache
+def current_names(revision: str) -> dict[str, str]:
+    """Maps each file of a revision to its current name. Deleted files are left out."""
+    origins = {name: name for name in git("ls-tree", "-r", "--name-only", revision)}
+    moves = ("-M", "-l0", "--name-status", "--diff-filter=RD")
+    for line in git("log", "--reverse", "--format=", *moves, f"{revision}..") + git("diff", *moves, "HEAD"):
+        _, before, *after = line.split("\t")
+        if origin := origins.pop(before, None):
+            origins.update(dict.fromkeys(after, origin))
+    return {origin: name for name, origin in origins.items()}
+
+
 def old_files() -> set[str]:
     """The current names of the files that existed in the first release."""
-    old = set(git("ls-tree", "-r", "--name-only", FIRST_RELEASE))
-    moves = ("-M", "-l0", "--name-status", "--diff-filter=RD")
-    for line in git("log", "--reverse", "--format=", *moves, f"{FIRST_RELEASE}..") + git("diff", *moves, "HEAD"):
-        _, before, *after = line.split("\t")
-        if before in old:
-            old.remove(before)
-            old.update(after)
-    return old
+    return set(current_names(FIRST_RELEASE).values())
+
+
+def lines_at(revision: str, name: str) -> list[str]:
+    """The lines of a file in a revision, with the current names of the C++ files that they mention."""
+    names = current_names(revision)
+    return [CPP_PATH.sub(lambda path: names.get(path[0], path[0]), line) for line in git("show", f"{revision}:{name}")]
+
+
+def edited_since(revision: str, files: set[str]) -> set[str]:
+    """Leaves out the files that have only followed a move: in their own name, and in the paths that they mention."""
+    origins = {name: origin for origin, name in current_names(revision).items()}
+
+    def in_order(lines: list[str]) -> list[str]:  # clang-format sorts includes by their paths
+        return sorted(lines, key=lambda line: line if line.startswith("#include") else "")
+
+    return {name for name in files if name not in origins
+            or in_order(lines_at(revision, origins[name])) != in_order(batches.text_of(name).splitlines())}
 
 
 def succeeds(*command: str) -> bool:
@@ -101,7 +126,7 @@ def parse_exceptions(lines: Iterable[str]) -> set[str]:
 def added_exceptions(exceptions: set[str], path: str = EXCEPTIONS) -> set[str]:
     """The exceptions that an earlier version of the list did not have."""
     commits = git("log", "--format=%H", "--diff-filter=AM", "--", path)
-    return {one for commit in commits for one in exceptions - parse_exceptions(git("show", f"{commit}:{path}"))}
+    return {one for commit in commits for one in exceptions - parse_exceptions(lines_at(commit, path))}
 
 
 # --- clang-tidy ---
@@ -132,6 +157,14 @@ def compile_flags(build: pathlib.Path) -> dict[str, tuple[str, ...]]:
     return flags
 
 
+def flags_of(name: str, flags: dict[str, tuple[str, ...]]) -> tuple[str, ...]:
+    """A header has no flags of its own. One of the tests gets those of a test in its folder, for their definitions."""
+    if name in flags:
+        return flags[name]
+    folder = os.path.dirname(name) + "/"
+    return flags[next((one for one in flags if name.startswith("tests/") and one.startswith(folder)), "cli/main.cpp")]
+
+
 def plan_jobs(files: set[str], latest: list[str], flags: dict[str, tuple[str, ...]]) -> list[Job]:
     """Groups files into jobs. A batch costs little more than one source, because library headers dominate the time."""
     old = old_files()
@@ -139,14 +172,14 @@ def plan_jobs(files: set[str], latest: list[str], flags: dict[str, tuple[str, ..
 
     def job(names: list[str], depth: tuple[str, ...]) -> Job:
         is_old = names[0] in old
-        return Job(tuple(names), flags.get(names[0], flags["agent/main.cpp"]) + depth, is_old,
+        return Job(tuple(names), flags_of(names[0], flags) + depth, is_old,
                    tuple(names) if is_old else headers)
 
     alone = [name for name in latest if name not in old]
     groups: dict[tuple[str, tuple[str, ...], bool], list[str]] = {}
     for name in sorted(files.difference(alone)):
-        folder = "" if name.endswith(".h") else name.split("/")[0]
-        groups.setdefault((folder, flags.get(name, ()), name in old), []).append(name)
+        folder = "" if name.endswith(".h") and not name.startswith("tests/") else name.split("/")[0]
+        groups.setdefault((folder, flags_of(name, flags), name in old), []).append(name)
     parts = []
     for names in groups.values():
         sources = {name: batches.read(str(ROOT / name)) for name in names if name.endswith(".cpp")}
@@ -164,6 +197,13 @@ def gcc_directory() -> str:
     return os.path.dirname(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True))
 
 
+def lines_in_unit(name: str) -> list[str]:
+    """The unit lies in another folder, so a header beside the source needs its path from the root."""
+    includes = iter(batches.includes_of(name))
+    return re.sub(r'^#include [<"][^>"]+[>"]', lambda _: f"#include {next(includes)}", batches.text_of(name),
+                  flags=re.MULTILINE).split("\n")
+
+
 def run_tidy(job: Job, unit: pathlib.Path) -> tuple[list[tuple[str, Finding]], bool]:
     """Returns the findings with their files, and whether the unit compiled.
 
@@ -172,13 +212,14 @@ def run_tidy(job: Job, unit: pathlib.Path) -> tuple[list[tuple[str, Finding]], b
     owners: list[tuple[str, int]] = []  # the original file and line of each line of the unit
     lines: list[str] = []
     for name in job.files:
-        own = [f'#include "{name}"'] if name.endswith(".h") else batches.text_of(name).split("\n")
+        own = [f'#include "{name}"'] if name.endswith(".h") else lines_in_unit(name)
         owners += [(name, number) for number in range(1, len(own) + 1)]
         lines += own
     unit.write_text("\n".join(lines), encoding="utf-8")
     headers = "|".join(re.escape(f"/{name}") for name in job.headers)
+    selection = [WARNINGS_ONLY] if job.old else [FOR_TESTS] if job.files[0].startswith("tests/") else []
     command = ["clang-tidy-22", "--quiet", f"--config-file={ROOT}/.clang-tidy",
-               f"--header-filter=({headers or '^'})$", *([WARNINGS_ONLY] if job.old else [])]
+               f"--header-filter=({headers or '^'})$", *selection]
     # By default, if one source of the batch calls a function of another, the analyzer examines that function only with
     # the arguments of that call.
     every_function = ("-Xclang", "-analyzer-inlining-mode=all") if len(job.files) > 1 else ()
@@ -230,7 +271,7 @@ def compile_alone(files: list[str], build: pathlib.Path) -> bool:
     flags = compile_flags(build)
 
     def compiles(name: str) -> bool:
-        command = ["g++", *flags.get(name, flags["agent/main.cpp"]), "-fsyntax-only"]
+        command = ["g++", *flags_of(name, flags), "-fsyntax-only"]
         return succeeds(*command, *(("-include", name, "-x", "c++", os.devnull) if name.endswith(".h") else (name,)))
 
     print(f"check: {len(files)} files compile alone", flush=True)
@@ -257,12 +298,15 @@ def lint_sources(build: pathlib.Path, revision: str, folder: str | None = None) 
     if revision != "all" and not is_commit(revision):
         sys.exit(f"check: '{revision}' is not a commit of this clone")
     folders = {room["room"].split("/")[0] for room in json.loads(batches.text_of("cmake/rooms.json"))["rooms"]}
+    folders.add("tests")
     if folder is not None:
         if folder not in folders:
             sys.exit(f"check: '{folder}' is none of {', '.join(sorted(folders))}")
         folders = {folder}
     files = {name for name in files_since(None if revision == "all" else revision)
              if name.split("/")[0] in folders and name.endswith((".h", ".cpp"))}
+    if revision != "all":
+        files = edited_since(revision, files)
     changes = [*sorted(files_since("HEAD")), *git("log", "--format=", "--name-only", "-n", "1000")]
     latest = [name for name in dict.fromkeys(changes) if name in files and name.endswith(".cpp")][:LATEST_SOURCES]
     alone = [name for name in sorted(files) if name.endswith(".h") or name in latest or revision != last_checked()]

@@ -13,7 +13,7 @@ PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(sample CXX)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
-file(GLOB sources agent/*.cpp base/*.cpp)
+file(GLOB sources cli/*.cpp base/*.cpp tests/unit/*.cpp)
 add_library(sample STATIC ${sources})
 target_include_directories(sample PUBLIC .)
 target_compile_options(sample PUBLIC -Wall -Wshadow -Werror)
@@ -27,8 +27,8 @@ class Lint(unittest.TestCase):
         self.git("init", "-q")
         self.write({name: (ROOT / name).read_text()
                     for name in (".clang-tidy", ".gitignore", "cmake/lint.py", "cmake/batches.py", "cmake/rooms.json")})
-        self.first = self.commit({"CMakeLists.txt": PROJECT, "agent/main.cpp": GOOD, "base/old.cpp": BAD + 9 * "//\n",
-                                  "base/old.h": "#pragma once\n"})
+        self.first = self.commit({"CMakeLists.txt": PROJECT, "cli/main.cpp": GOOD, "base/old.cpp": BAD + 9 * "//\n",
+                                  "base/old.h": "#pragma once\n", "tests/unit/old_test.cpp": "int OldTest();\n"})
         self.last = self.commit({"base/released.cpp": "int OtherBadName() { return 2; }\n"})
         self.commit({"cmake/lint_checked.txt": f"# A comment.\n{self.last}\n"})
 
@@ -38,7 +38,7 @@ class Lint(unittest.TestCase):
 
     def write(self, files):
         for name, text in files.items():
-            (self.root / name).parent.mkdir(exist_ok=True)
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
             (self.root / name).write_text(text)
 
     def commit(self, files):
@@ -66,7 +66,7 @@ class Lint(unittest.TestCase):
         self.assertNotIn("OtherBadName", output)
         self.lint("HEAD~1", passes=True)
         self.assertIn("OtherBadName", self.lint("all", passes=False))
-        self.lint("all", "agent", passes=True)
+        self.lint("all", "cli", passes=True)
 
     def test_only_a_passing_run_is_recorded(self):
         def recorded():
@@ -114,6 +114,30 @@ class Lint(unittest.TestCase):
         self.lint(passes=True)
         self.write({"base/moved.cpp": "void f() { int unused; }\n"})
         self.assertIn("base/moved.cpp:1: unused variable", self.lint(passes=False))
+
+    def test_a_new_or_changed_test_is_linted_unless_the_first_release_had_it(self):
+        self.commit({"tests/unit/old_test.cpp": BAD})
+        self.lint(passes=True)
+        self.commit({"tests/unit/new_test.cpp": BAD + '#include "fixture.h"\n',
+                     "tests/unit/fixture.h": "#pragma once\nint OtherName();\n"})
+        output = self.lint(passes=False)
+        self.assertIn("tests/unit/new_test.cpp:1: invalid case style", output)
+        self.assertIn("tests/unit/fixture.h:2: invalid case style", output)
+        self.assertNotIn("not found", output)
+
+    def test_a_move_is_no_change_but_an_edit_beside_it_is(self):
+        includes = '#include "base/a.h"\n#include "base/old.h"\n'
+        before = self.commit({"base/a.h": "#pragma once\nint first();\n", "base/new.cpp": includes + BAD + 20 * "//\n",
+                              "base/kept.cpp": "int KeptName();\n", "cmake/lint_exceptions.txt":
+                              EXCEPTION.replace("new", "kept").replace("BadName", "KeptName")})
+        for name in ("a.h", "new.cpp", "kept.cpp"):
+            self.git("mv", f"base/{name}", "cli")
+        includes = '#include "base/old.h"\n#include "cli/a.h"\n'
+        self.commit({"cli/new.cpp": includes + BAD + 20 * "//\n", "cmake/lint_exceptions.txt":
+                     EXCEPTION.replace("base/new", "cli/kept").replace("BadName", "KeptName")})
+        self.lint(before, passes=True)
+        self.write({"cli/new.cpp": includes + BAD + 20 * "//\n" + GOOD})
+        self.assertIn("cli/new.cpp:3: invalid case style", self.lint(before, passes=False))
 
     def test_the_list_of_exceptions_may_only_shrink(self):
         self.commit({"base/new.cpp": BAD, "cmake/lint_exceptions.txt": EXCEPTION})

@@ -170,7 +170,7 @@ function(muster_batches target)
 endfunction()
 
 # The API and the parsers mostly wait for people and the network. They are optimized for size, which compiles sooner.
-set(MUSTER_SMALL "/(agent/(api|cli|config|consul)|alerting/(config|gotemplate|receivers)|workloads/spec)/[^/]*$")
+set(MUSTER_SMALL "/(api|cli|agent/(config|consul)|alerting/(config|gotemplate|receivers)|workloads/spec)/[^/]*$")
 
 # Call it after the last muster_batches(). One run of the script for all targets reads each header once.
 function(muster_assign_batches)
@@ -208,9 +208,14 @@ function(muster_assign_batches)
   endforeach()
 endfunction()
 
-# muster_library(TARGET SOURCES... HEADERS... LINK...): nothing is made of an empty list.
+# muster_library(TARGET SOURCES... HEADERS... LINK...): without sources, it only stands for what it links.
 function(muster_library target)
   cmake_parse_arguments(arg "" "" "SOURCES;HEADERS;LINK" ${ARGN})
+  if(NOT arg_SOURCES)
+    add_library(${target} INTERFACE)
+    target_link_libraries(${target} INTERFACE ${arg_LINK})
+    return()
+  endif()
   add_library(${target} STATIC ${arg_SOURCES})
   target_sources(${target} PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}
                                   FILES ${arg_HEADERS})
@@ -223,7 +228,7 @@ function(muster_folder folder)
   cmake_parse_arguments(arg "" "" "PURE_LINK;DRIVER_LINK" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cpp)
   file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${folder}/*.h)
-  list(FILTER sources EXCLUDE REGEX "/main\\.cpp$|/agent/cli/cli_[^/]*$")  # those are agent_cli's
+  list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
   muster_split(sources pure_sources driver_sources)
   muster_split(headers pure_headers driver_headers)
   if(folder STREQUAL "failover")  # the one core that wraps a library: raft_* does no IO
@@ -252,12 +257,15 @@ muster_folder(discovery PURE_LINK failover_core DRIVER_LINK base workloads PkgCo
 muster_folder(configuration PURE_LINK discovery_core DRIVER_LINK base workloads)
 muster_folder(alerting PURE_LINK ${UTF8PROC_ARCHIVE} base_core identity_core
               DRIVER_LINK base collector_core workloads_core OpenSSL::Crypto)
-muster_folder(agent PURE_LINK collector_core health_core identity_core failover_core discovery_core
-              configuration_core alerting_core
+muster_folder(api PURE_LINK collector_core health_core identity_core failover_core discovery_core
+              configuration_core alerting_core)
+muster_folder(agent PURE_LINK api_core
               DRIVER_LINK collector health identity workloads failover discovery configuration alerting ${CIVETWEB_LIBRARY}
               PkgConfig::SPDLOG PkgConfig::RE2 PkgConfig::CRYPT Threads::Threads)
-
-target_include_directories(agent SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/libraries)
+muster_folder(cli PURE_LINK api_core DRIVER_LINK agent)
+target_include_directories(cli SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/libraries)
+# The command line waits for people and the network, so it is optimized for size, which compiles faster.
+target_compile_options(cli PRIVATE $<$<CONFIG:RelWithDebInfo>:-Os>)
 
 # What every agent serves as it is: docs/openapi.yaml and the page.
 set(embedded ${PROJECT_BINARY_DIR}/gen/embedded.cpp)
@@ -269,21 +277,13 @@ endif()
 add_custom_command(OUTPUT ${embedded} DEPENDS cmake/embed.py docs/openapi.yaml ${page_sources} VERBATIM
                    COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/embed.py ${embedded}
                            ${PROJECT_SOURCE_DIR}/docs/openapi.yaml ${page_options})
-add_library(agent_embedded STATIC ${embedded})
-target_link_libraries(agent_embedded PRIVATE muster_options)
-target_compile_options(agent_embedded PRIVATE -Wno-overlength-strings)
-target_link_libraries(agent_core PUBLIC agent_embedded)
+add_library(api_embedded STATIC ${embedded})
+target_link_libraries(api_embedded PRIVATE muster_options)
+target_compile_options(api_embedded PRIVATE -Wno-overlength-strings)
+target_link_libraries(api_core PUBLIC api_embedded)
 
-# The command line waits for people and the network, so it is optimized for size, which compiles faster. As a library
-# of its own it also keeps CLI11 out of the other batches.
-file(GLOB cli_sources CONFIGURE_DEPENDS agent/cli/cli_*.cpp)
-add_library(agent_cli STATIC ${cli_sources})
-target_link_libraries(agent_cli PUBLIC agent)
-target_compile_options(agent_cli PRIVATE $<$<CONFIG:RelWithDebInfo>:-Os>)
-muster_batches(agent_cli)
-
-add_executable(muster agent/main.cpp)
-target_link_libraries(muster PRIVATE agent_cli)
+add_executable(muster cli/main.cpp)
+target_link_libraries(muster PRIVATE cli)
 set_target_properties(muster PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 include(cmake/install.cmake)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generates the implementation of agent/api/embedded.h.
+"""Generates the implementation of api/embedded.h.
 
 It embeds docs/openapi.yaml and, with --page, the files of the web UI. Each file is compressed.
 """
@@ -53,7 +53,7 @@ def main() -> None:
     if arguments.page:
         files += page(arguments.esbuild, arguments.page)
     arguments.out.parent.mkdir(parents=True, exist_ok=True)
-    arguments.out.write_text('#include "agent/api/embedded.h"\n\n#include <array>\n\n'
+    arguments.out.write_text('#include "api/embedded.h"\n\n#include <array>\n\n'
                              "std::span<const muster::agent::Embedded> muster::agent::embedded_files() {\n"
                              "  static constexpr std::array kFiles{\n" + "".join(map(row, files)) +
                              "  };\n  return kFiles;\n}\n")

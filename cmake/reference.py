@@ -174,11 +174,11 @@ def metrics() -> str:
 
 
 def check_metrics() -> str:
-    text = source("agent/api/check_metrics.cpp")
+    text = source("api/check_metrics.cpp")
     rows = {(code(name), markdown(json.loads(description)))
             for name, description in re.findall(rf'{{\s*"((?:muster|probe)_\w+)",\s*({LITERAL})', text)}
     if {name for name, _ in rows} != set(map(code, re.findall(r'"((?:muster|probe)_\w+)"', text))):
-        raise Incomplete("agent/api/check_metrics.cpp has rows that cmake/reference.py cannot read")
+        raise Incomplete("api/check_metrics.cpp has rows that cmake/reference.py cannot read")
     return "## Metrics of checks\n\n" + paragraph(
         "Each has the labels `check` and `target`. A node reports the checks that it runs. The `probe_*` metrics have "
         "the names of blackbox_exporter.") + table(("metric", "description"), sorted(rows))

@@ -51,7 +51,7 @@ foreach(folder IN LISTS MUSTER_FOLDERS)
   endif()
 endforeach()
 
-target_link_libraries(driver_agent PRIVATE agent_cli)
+target_link_libraries(driver_api PRIVATE collector)
 target_link_libraries(unit_alerting PRIVATE failover_core)  # its commands are applied to a real state
 target_link_libraries(unit_failover PRIVATE health_core)  # when a heartbeat is overdue
 
@@ -75,7 +75,7 @@ endforeach()
 # The built-in rules are held against Prometheus' own.
 target_compile_definitions(driver_agent PRIVATE PROMETHEUS_RULES="${PROJECT_SOURCE_DIR}/dashboards/prometheus")
 # The table of roles is held against the routes.
-target_compile_definitions(driver_agent PRIVATE SECURITY_PAGE="${PROJECT_SOURCE_DIR}/docs/SECURITY.md")
+target_compile_definitions(driver_api PRIVATE SECURITY_PAGE="${PROJECT_SOURCE_DIR}/docs/SECURITY.md")
 add_executable(golden_log_append driver/failover/state/golden_append.cpp)
 target_link_libraries(golden_log_append PRIVATE failover)
 set_target_properties(golden_log_append PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

@@ -19,7 +19,7 @@ LIBRARIES = {prefix: headers for prefix, headers in PLAN["drivers"].items() if h
 DRIVERS = set(PLAN["drivers"])
 TOP = list(dict.fromkeys(room.split("/")[0] for room in ROOMS))
 DEAR = r"nlohmann/(?!json_fwd)|spdlog/|CLI/"  # compile too slowly to be in a header
-EXEMPT = {"agent/main.cpp", "base/published.h"}  # the composition, and the one lock
+EXEMPT = {"cli/main.cpp", "base/published.h"}  # the composition, and the one lock
 CORES_WITH_LIBRARY = {"raft"}  # the library does no IO: its wrappers stay pure, in failover/ only
 # Libraries without IO or state, and the one pure file that may include each.
 PURE_LIBRARIES = {"tl/expected.hpp": "base/error.h", "utf8proc.h": "alerting/gotemplate/unicode.cpp"}
@@ -38,7 +38,7 @@ NAMES = r"\b(?:class|struct|namespace|using|enum class)\s+(\w*(?:Manager|Helper|
 STEM_WORDS = {"manager", "managers", "helper", "helpers", "util", "utils"}
 LINES_MAX = 500
 FILES_MAX = 60
-ONE_FILE_PER_SUBJECT = {"collector/node", "agent/cli", "agent/api"}
+ONE_FILE_PER_SUBJECT = {"collector/node", "cli", "api"}
 TIMELESS = {("tests", "unit"), ("tests", "sim")}
 SLEEPS = r"\bsleep_(for|until)\b|\b[un]?a?n?o?sleep\s*\("
 
@@ -78,8 +78,8 @@ def check_include(file, target, quoted):
         return
     if file.suffix == ".h" and re.match(DEAR, target):
         yield f"<{target}> compiles too slowly for a header: include it in a .cpp"
-    if re.match(r"spdlog/|fmt/", target) and folder != "agent":
-        yield f"<{target}>: only agent/ logs; a core reports what happened as an effect"
+    if re.match(r"spdlog/|fmt/", target) and folder not in ("agent", "cli"):
+        yield f"<{target}>: only agent/ and cli/ log; a core reports what happened as an effect"
     owner = next((p for p, headers in LIBRARIES.items() if re.match(headers, target)), None)
     if owner and not exempt and stem_prefix != owner:
         yield f"only {owner}_* files may include <{target}>"
@@ -166,7 +166,7 @@ CASES = [
     ("agent/core/node/node.h", '#include "health/membership/swim.h"', None),
     ("health/membership/swim.cpp", '#include "health/membership/asio_gossip.h"', "may not include the driver"),
     ("agent/runtime/asio_runtime.cpp", '#include "health/membership/asio_gossip.h"', None),
-    ("agent/main.cpp", '#include "agent/cli/cli_commands.h"', None),
+    ("cli/main.cpp", '#include "cli/cli_commands.h"', None),
     ("health/membership/asio_gossip.cpp", "#include <asio.hpp>", None),
     ("health/membership/asio_gossip.cpp", "#include <asio/ip/udp.hpp>", None),
     ("health/gossip.cpp", "#include <asio/ip/udp.hpp>", "only asio_* files may include"),
@@ -187,17 +187,17 @@ CASES = [
     ("failover/spec.cpp", "#include <yaml-cpp/yaml.h>", "only yaml_* files may include"),
     ("alerting/rules.cpp", "#include <curl/curl.h>", "only curl_* files may include"),
     ("agent/config/basic_auth.cpp", "#include <crypt.h>", "only crypt_* files may include"),
-    ("agent/server.cpp", "#include <civetweb.h>", "only civetweb_* files may include"),
-    ("agent/command_line.cpp", "#include <CLI/CLI.hpp>", "only cli_* files may include"),
-    ("agent/cli_command_line.h", "#include <CLI/CLI.hpp>", "too slowly for a header"),
-    ("agent/cli_command_line.cpp", "#include <CLI/CLI.hpp>", None),
-    ("agent/json.h", "#include <nlohmann/json.hpp>", "too slowly for a header"),
-    ("agent/json.h", "#include <nlohmann/json_fwd.hpp>", None),
-    ("agent/json.cpp", "#include <nlohmann/json.hpp>", None),
-    ("health/membership/asio_gossip.cpp", "#include <spdlog/spdlog.h>", "only agent/ logs"),
+    ("cli/server.cpp", "#include <civetweb.h>", "only civetweb_* files may include"),
+    ("cli/command_line.cpp", "#include <CLI/CLI.hpp>", "only cli_* files may include"),
+    ("cli/cli_command_line.h", "#include <CLI/CLI.hpp>", "too slowly for a header"),
+    ("cli/cli_command_line.cpp", "#include <CLI/CLI.hpp>", None),
+    ("cli/json.h", "#include <nlohmann/json.hpp>", "too slowly for a header"),
+    ("cli/json.h", "#include <nlohmann/json_fwd.hpp>", None),
+    ("cli/json.cpp", "#include <nlohmann/json.hpp>", None),
+    ("health/membership/asio_gossip.cpp", "#include <spdlog/spdlog.h>", "only agent/ and cli/ log"),
     ("agent/core/node/node.cpp", "#include <spdlog/spdlog.h>", "a pure file may not include"),
     ("agent/runtime/asio_runtime.cpp", "#include <spdlog/spdlog.h>", None),
-    ("agent/spdlog_log.cpp", "#include <spdlog/spdlog.h>", None),
+    ("cli/spdlog_log.cpp", "#include <spdlog/spdlog.h>", None),
     ("base/error.h", "#include <tl/expected.hpp>", None),
     ("alerting/gotemplate/unicode.cpp", "#include <utf8proc.h>", None),
     ("alerting/rules.cpp", "#include <utf8proc.h>", "the standard library and the project only"),
@@ -218,8 +218,8 @@ CASES = [
     ("agent/net/asio_rpc.cpp", "try { f(); } catch (...) {}", "a catch-all that swallows"),
     ("agent/core/node/node.cpp", "class PlacementManager {};", "says no role"),
     ("agent/core/node/node.cpp", "// no Manager here\nclass Placement {};", None),
-    ("agent/string_util.cpp", "int x;", "its name says no role"),
-    ("agent/utilization.cpp", "int x;", None),
+    ("cli/string_util.cpp", "int x;", "its name says no role"),
+    ("cli/utilization.cpp", "int x;", None),
     ("agent/core/node/node.cpp", "int x;\n" * 500, None),
     ("agent/core/node/node.cpp", "int x;\n" * 501, "501 lines"),
     ("tests/unit/health/membership/swim_test.cpp", "std::this_thread::sleep_for(1s);", "time is virtual here"),

@@ -81,7 +81,7 @@ def own_metrics():
     names = set()
     for path in (ROOT / "collector").rglob("*.cpp"):
         names |= set(re.findall(r'"(muster_[a-z0-9_]+)"', path.read_text()))
-    names |= set(re.findall(r'"((?:muster|probe)_[a-z0-9_]+)"', (ROOT / "agent/api/check_metrics.cpp").read_text()))
+    names |= set(re.findall(r'"((?:muster|probe)_[a-z0-9_]+)"', (ROOT / "api/check_metrics.cpp").read_text()))
     return names | {name + end for name in names if name.endswith("_seconds")
                     for end in ("_bucket", "_sum", "_count")}
 

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/api/web_ui.h"
 #include "agent/config/metrics_config.h"
+#include "api/web_ui.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/model/brakes.h"

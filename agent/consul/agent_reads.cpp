@@ -6,10 +6,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/json.h"
-#include "agent/api/services.h"
 #include "agent/consul/catalog.h"
 #include "agent/consul/reads.h"
+#include "api/json.h"
+#include "api/services.h"
 #include "base/json_text.h"
 #include "base/problem.h"
 

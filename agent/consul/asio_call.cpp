@@ -5,12 +5,12 @@
 
 #include <asio/post.hpp>
 
-#include "agent/api/api.h"
-#include "agent/api/redaction.h"
-#include "agent/api/transfer_time.h"
-#include "agent/api/web_ui.h"
 #include "agent/consul/reads.h"
 #include "agent/net/posix_clock.h"
+#include "api/api.h"
+#include "api/redaction.h"
+#include "api/transfer_time.h"
+#include "api/web_ui.h"
 #include "base/problem.h"
 #include "base/text.h"
 

@@ -7,11 +7,11 @@
 
 #include <asio/post.hpp>
 
-#include "agent/api/redaction.h"
 #include "agent/consul/asio_call.h"
 #include "agent/consul/reads.h"
 #include "agent/http/asio_http_connection.h"
 #include "agent/net/http_head.h"
+#include "api/redaction.h"
 #include "base/io/posix_socket_user.h"
 #include "base/ip_address.h"
 #include "base/problem.h"

@@ -8,8 +8,8 @@
 #include <memory>
 #include <vector>
 
-#include "agent/api/http_ports.h"
-#include "agent/api/view.h"
+#include "api/http_ports.h"
+#include "api/view.h"
 #include "base/error.h"
 #include "base/ids.h"
 

@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/services.h"
+#include "api/services.h"
 #include "base/problem.h"
 #include "base/rng.h"
 #include "base/text_list.h"

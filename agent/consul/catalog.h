@@ -12,7 +12,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "agent/api/view.h"
+#include "api/view.h"
 
 namespace muster::agent {
 

@@ -4,10 +4,10 @@
 #include <memory>
 #include <utility>
 
-#include "agent/api/consul_views.h"
-#include "agent/api/writes.h"
 #include "agent/consul/reads.h"
 #include "agent/consul/state_read.h"
+#include "api/consul_views.h"
+#include "api/writes.h"
 #include "base/problem.h"
 
 namespace muster::agent {

@@ -9,9 +9,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/json.h"
 #include "agent/consul/catalog.h"
 #include "agent/consul/routes.h"
+#include "api/json.h"
 #include "base/problem.h"
 #include "base/text_list.h"
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
-#include "agent/api/query.h"
-#include "agent/api/response.h"
-#include "agent/api/view.h"
+#include "api/query.h"
+#include "api/response.h"
+#include "api/view.h"
 #include "base/error.h"
 #include "base/time.h"
 

@@ -6,9 +6,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/services.h"
 #include "agent/consul/catalog.h"
 #include "agent/consul/reads.h"
+#include "api/services.h"
 #include "base/json_text.h"
 #include "base/problem.h"
 #include "workloads/spec/consul_definition.h"

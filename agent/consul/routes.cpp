@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "agent/api/changes.h"
 #include "agent/consul/reads.h"
 #include "agent/consul/state_read.h"
+#include "api/changes.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 

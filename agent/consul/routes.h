@@ -13,10 +13,10 @@
 #include <string>
 #include <string_view>
 
-#include "agent/api/http_ports.h"
-#include "agent/api/query.h"
-#include "agent/api/response.h"
-#include "agent/api/view.h"
+#include "api/http_ports.h"
+#include "api/query.h"
+#include "api/response.h"
+#include "api/view.h"
 #include "base/error.h"
 #include "base/model/command.h"
 #include "base/time.h"

@@ -6,10 +6,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/consul_views.h"
-#include "agent/api/json.h"
 #include "agent/consul/reads.h"
 #include "agent/consul/state_read.h"
+#include "api/consul_views.h"
+#include "api/json.h"
 #include "base/json_text.h"
 #include "base/problem.h"
 #include "failover/state/sessions.h"

@@ -7,10 +7,10 @@
 #include <memory>
 #include <utility>
 
-#include "agent/api/api.h"
-#include "agent/api/consul_views.h"
-#include "agent/api/json.h"
 #include "agent/consul/reads.h"
+#include "api/api.h"
+#include "api/consul_views.h"
+#include "api/json.h"
 #include "base/problem.h"
 
 namespace muster::agent {

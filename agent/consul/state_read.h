@@ -8,13 +8,13 @@
 #include <string>
 #include <string_view>
 
-#include "agent/api/changes.h"
 #include "agent/consul/routes.h"
+#include "api/changes.h"
 
 namespace muster::agent {
 
 struct ConsulStateRead {
-  std::string path;              // of a route in agent/api/consul_views.h
+  std::string path;              // of a route in api/consul_views.h
   std::string query;             // percent-encoded
   Blocking watched;              // Keys or Sessions; index and wait are not set
   bool empty_is_absent = false;  // respond with 404 instead of an empty list

@@ -7,8 +7,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/writes.h"
 #include "agent/consul/reads.h"
+#include "api/writes.h"
 #include "base/base64.h"
 #include "base/json_text.h"
 #include "base/problem.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/api/command_kinds.h"
+#include "api/command_kinds.h"
 
 namespace muster::agent {
 

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "agent/api/routes.h"
-#include "agent/api/status_page.h"
 #include "agent/net/http_head.h"
+#include "api/routes.h"
+#include "api/status_page.h"
 #include "base/text.h"
 #include "identity/token.h"
 

@@ -3,8 +3,8 @@
 // A pure function.
 #pragma once
 
-#include "agent/api/alerts.h"
-#include "agent/api/routes.h"
+#include "api/alerts.h"
+#include "api/routes.h"
 #include "base/model/rpc.h"
 
 namespace muster::agent {

@@ -8,7 +8,7 @@
 
 #include <asio/io_context.hpp>
 
-#include "agent/api/response.h"
+#include "api/response.h"
 #include "base/io/asio_worker.h"
 
 namespace muster::agent {

@@ -5,10 +5,10 @@
 
 #include <asio/post.hpp>
 
-#include "agent/api/api.h"
 #include "agent/http/asio_tls_front.h"
 #include "agent/net/posix_clock.h"
 #include "agent/net/posix_socket.h"
+#include "api/api.h"
 #include "base/hosts.h"
 
 namespace muster::agent {

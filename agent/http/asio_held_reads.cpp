@@ -7,10 +7,10 @@
 
 #include <asio/post.hpp>
 
-#include "agent/api/api.h"
-#include "agent/api/problems.h"
-#include "agent/api/query.h"
-#include "agent/api/routes.h"
+#include "api/api.h"
+#include "api/problems.h"
+#include "api/query.h"
+#include "api/routes.h"
 
 namespace muster::agent {
 namespace {

@@ -16,8 +16,8 @@
 #include <asio/steady_timer.hpp>
 #include <asio/thread_pool.hpp>
 
-#include "agent/api/changes.h"
-#include "agent/api/view.h"
+#include "api/changes.h"
+#include "api/view.h"
 #include "base/ids.h"
 #include "base/model/rpc.h"
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/api/response.h"
 #include "agent/http/asio_http_connection.h"
 #include "agent/net/posix_clock.h"
+#include "api/response.h"
 #include "base/io/asio_sockets.h"
 
 namespace muster::agent {

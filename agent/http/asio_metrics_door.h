@@ -12,8 +12,8 @@
 #include <memory>
 #include <string>
 
-#include "agent/api/response.h"
-#include "agent/api/scrape_answer.h"
+#include "api/response.h"
+#include "api/scrape_answer.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/time.h"

@@ -1,4 +1,4 @@
-// The listener for the public status page (agent/api/status_page.h).
+// The listener for the public status page (api/status_page.h).
 //
 // A driver (Asio) with its own thread. It polls the coordinator every few seconds, and sends the
 // same cached response to all clients. So a request causes no work anywhere else.
@@ -10,9 +10,9 @@
 
 #include <asio/steady_timer.hpp>
 
-#include "agent/api/http_ports.h"
-#include "agent/api/status_page.h"
 #include "agent/http/asio_http_server.h"
+#include "api/http_ports.h"
+#include "api/status_page.h"
 
 namespace muster::agent {
 

@@ -11,9 +11,9 @@
 #include <string_view>
 #include <utility>
 
-#include "agent/api/response.h"
-#include "agent/api/web_ui.h"
 #include "agent/net/http_head.h"
+#include "api/response.h"
+#include "api/web_ui.h"
 #include "base/model/identity.h"
 
 struct mg_connection;

@@ -2,8 +2,8 @@
 //
 // A driver (civetweb). It has threads of its own and decides nothing: it reads the published View,
 // hands changes to the control thread and waits for the answer with a time limit. It listens on
-// loopback, for the front alone (asio_tls_front.h). agent/api/routes.h has the requests that it
-// takes; agent/api/web_ui.h says which web pages may change something.
+// loopback, for the front alone (asio_tls_front.h). api/routes.h has the requests that it
+// takes; api/web_ui.h says which web pages may change something.
 #pragma once
 
 #include <chrono>
@@ -11,9 +11,9 @@
 #include <memory>
 #include <string>
 
-#include "agent/api/http_ports.h"
-#include "agent/api/view.h"
 #include "agent/http/proxy_backend.h"
+#include "api/http_ports.h"
+#include "api/view.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/time.h"

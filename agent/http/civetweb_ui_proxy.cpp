@@ -9,12 +9,12 @@
 
 #include <civetweb.h>
 
-#include "agent/api/kv.h"
-#include "agent/api/live_board.h"
-#include "agent/api/routes.h"
-#include "agent/api/web_ui.h"
 #include "agent/http/civetweb_exchange.h"
 #include "agent/http/encoding.h"
+#include "api/kv.h"
+#include "api/live_board.h"
+#include "api/routes.h"
+#include "api/web_ui.h"
 #include "identity/openssl_authority.h"
 
 namespace muster::agent {

@@ -6,7 +6,7 @@
 #include <mutex>
 #include <string_view>
 
-#include "agent/api/response.h"
+#include "api/response.h"
 #include "collector/exposition/isal_gzip.h"
 
 namespace muster::agent {

@@ -7,10 +7,10 @@
 
 #include <malloc.h>
 
-#include "agent/api/alertmanager.h"
-#include "agent/api/problems.h"
-#include "agent/api/redaction.h"
 #include "agent/net/posix_clock.h"
+#include "api/alertmanager.h"
+#include "api/problems.h"
+#include "api/redaction.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "identity/token.h"

@@ -2,7 +2,7 @@
 //
 // A part of agent/http/civetweb_server.h, between the connections (civetweb_exchange.h) and the
 // agent (http_ports.h). Called on the server's threads, several at once; decides nothing about the
-// cluster. agent/api/routes.cpp names who answers. What may hold a thread for long is counted, so
+// cluster. api/routes.cpp names who answers. What may hold a thread for long is counted, so
 // that some are always left.
 #pragma once
 
@@ -18,10 +18,6 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/api.h"
-#include "agent/api/http_ports.h"
-#include "agent/api/request.h"
-#include "agent/api/routes.h"
 #include "agent/http/civetweb_exchange.h"
 #include "agent/http/civetweb_server.h"
 #include "agent/http/encoding.h"
@@ -29,6 +25,10 @@
 #include "agent/http/subscription.h"
 #include "agent/http/waiters.h"
 #include "agent/http/watches.h"
+#include "api/api.h"
+#include "api/http_ports.h"
+#include "api/request.h"
+#include "api/routes.h"
 #include "identity/attempts.h"
 
 namespace muster::agent {

@@ -4,11 +4,11 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/api/alertmanager.h"
-#include "agent/api/exec.h"
-#include "agent/api/problems.h"
-#include "agent/api/redaction.h"
 #include "agent/http/handlers.h"
+#include "api/alertmanager.h"
+#include "api/exec.h"
+#include "api/problems.h"
+#include "api/redaction.h"
 #include "base/problem.h"
 #include "base/text.h"
 #include "identity/join_json.h"

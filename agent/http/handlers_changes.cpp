@@ -3,13 +3,13 @@
 #include <random>
 #include <utility>
 
-#include "agent/api/redaction.h"
-#include "agent/api/transfer_time.h"
-#include "agent/api/web_ui.h"
 #include "agent/config/yaml_api.h"
 #include "agent/http/handlers.h"
 #include "agent/net/posix_clock.h"
 #include "alerting/re2_whole_match.h"
+#include "api/redaction.h"
+#include "api/transfer_time.h"
+#include "api/web_ui.h"
 #include "base/problem.h"
 #include "base/wire/protobuf_codec.h"
 #include "failover/consensus/found_anew.h"

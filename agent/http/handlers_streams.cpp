@@ -5,9 +5,9 @@
 #include <limits>
 #include <utility>
 
-#include "agent/api/kv.h"
 #include "agent/http/handlers.h"
 #include "agent/net/posix_clock.h"
+#include "api/kv.h"
 #include "base/json_text.h"
 #include "base/quantity.h"
 

@@ -5,10 +5,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/problems.h"
-#include "agent/api/query.h"
-#include "agent/api/web_ui.h"
 #include "agent/net/posix_clock.h"
+#include "api/problems.h"
+#include "api/query.h"
+#include "api/web_ui.h"
 #include "base/json_text.h"
 #include "base/quantity.h"
 

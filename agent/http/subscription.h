@@ -12,8 +12,8 @@
 #include <optional>
 #include <string>
 
-#include "agent/api/http_ports.h"
-#include "agent/api/live_board.h"
+#include "api/http_ports.h"
+#include "api/live_board.h"
 
 namespace muster::agent {
 

@@ -14,7 +14,7 @@
 #include <set>
 #include <utility>
 
-#include "agent/api/transfer_time.h"
+#include "api/transfer_time.h"
 #include "base/time.h"
 
 namespace muster::agent {

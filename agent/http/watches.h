@@ -9,9 +9,9 @@
 #include <memory>
 #include <mutex>
 
-#include "agent/api/changes.h"
-#include "agent/api/view.h"
 #include "agent/http/waiters.h"
+#include "api/changes.h"
+#include "api/view.h"
 #include "base/time.h"
 
 namespace muster::agent {

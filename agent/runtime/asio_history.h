@@ -16,8 +16,8 @@
 #include <asio/steady_timer.hpp>
 #include <asio/thread_pool.hpp>
 
-#include "agent/api/history.h"
 #include "alerting/node_rule.h"
+#include "api/history.h"
 #include "base/error.h"
 #include "base/published.h"
 #include "base/sample.h"

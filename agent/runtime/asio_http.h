@@ -17,9 +17,6 @@
 
 #include <asio/io_context.hpp>
 
-#include "agent/api/audit_limits.h"
-#include "agent/api/http_ports.h"
-#include "agent/api/view.h"
 #include "agent/config/config.h"
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
@@ -39,6 +36,9 @@
 #include "agent/runtime/host/asio_kept_pings.h"
 #include "agent/runtime/host/posix_audit.h"
 #include "agent/runtime/workloads/asio_exec.h"
+#include "api/audit_limits.h"
+#include "api/http_ports.h"
+#include "api/view.h"
 #include "base/io/asio_worker.h"
 #include "base/published.h"
 #include "collector/exposition/prometheus_exposition.h"

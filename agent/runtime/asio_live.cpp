@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/api/api.h"
-#include "agent/api/query.h"
 #include "agent/http/asio_held_reads.h"
 #include "agent/net/posix_clock.h"
+#include "api/api.h"
+#include "api/query.h"
 
 namespace muster::agent {
 namespace {

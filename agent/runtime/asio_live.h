@@ -15,9 +15,9 @@
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
-#include "agent/api/live_rows.h"
-#include "agent/api/view.h"
 #include "agent/http/asio_api_worker.h"
+#include "api/live_rows.h"
+#include "api/view.h"
 
 namespace muster::agent {
 
@@ -25,7 +25,7 @@ class AsioLive {
  public:
   explicit AsioLive(asio::io_context& io) : timer_(io), worker_(io, 1) {}
 
-  // `query` is untrusted input; see agent/api/live_board.h. `view` is the latest view. `done` is
+  // `query` is untrusted input; see api/live_board.h. `view` is the latest view. `done` is
   // called on the control thread, but perhaps not at shutdown.
   void answer(const std::string& query, std::shared_ptr<const View> view, AsioApiWorker::Done done);
   void published(const std::shared_ptr<const View>& view);

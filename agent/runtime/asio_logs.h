@@ -15,8 +15,8 @@
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
-#include "agent/api/logs.h"
-#include "agent/api/view.h"
+#include "api/logs.h"
+#include "api/view.h"
 #include "base/error.h"
 #include "base/io/asio_worker.h"
 #include "workloads/logs/posix_log_reader.h"

@@ -6,12 +6,12 @@
 
 #include <asio/post.hpp>
 
-#include "agent/api/check_metrics.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_start.h"
 #include "agent/runtime/history_families.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "alerting/rules.h"
+#include "api/check_metrics.h"
 #include "collector/node/collectors.h"
 #include "collector/systemd/sdbus_units.h"
 

@@ -13,7 +13,6 @@
 
 #include <asio/io_context.hpp>
 
-#include "agent/api/view.h"
 #include "agent/config/config.h"
 #include "agent/http/prometheus_scrapes.h"
 #include "agent/runtime/asio_history.h"
@@ -21,6 +20,7 @@
 #include "agent/runtime/host/prometheus_stale_series.h"
 #include "agent/runtime/posix_rules.h"
 #include "agent/runtime/prometheus_measures.h"
+#include "api/view.h"
 #include "base/published.h"
 #include "collector/exposition/prometheus_exposition.h"
 #include "collector/history/sqlite_history.h"

@@ -6,12 +6,12 @@
 
 #include <asio/post.hpp>
 
-#include "agent/api/alerts.h"
-#include "agent/api/api.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/posix_address.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "alerting/routing.h"
+#include "api/alerts.h"
+#include "api/api.h"
 #include "base/problem.h"
 
 namespace muster::agent {

@@ -8,11 +8,11 @@
 
 #include <asio/io_context.hpp>
 
-#include "agent/api/response.h"
-#include "agent/api/view.h"
 #include "agent/core/events.h"
 #include "alerting/receivers/curl_notifier.h"
 #include "alerting/receivers/offline_receivers.h"
+#include "api/response.h"
+#include "api/view.h"
 #include "collector/exposition/prometheus_exposition.h"
 
 namespace muster::agent {

@@ -4,10 +4,10 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/api/api.h"
-#include "agent/api/manifests.h"
-#include "agent/api/plans.h"
 #include "agent/config/yaml_api.h"
+#include "api/api.h"
+#include "api/manifests.h"
+#include "api/plans.h"
 
 namespace muster::agent {
 namespace {

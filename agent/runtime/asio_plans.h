@@ -11,10 +11,10 @@
 
 #include <asio/io_context.hpp>
 
-#include "agent/api/response.h"
-#include "agent/api/view.h"
 #include "agent/config/config.h"
 #include "agent/http/asio_api_worker.h"
+#include "api/response.h"
+#include "api/view.h"
 
 namespace muster::agent {
 
@@ -26,7 +26,7 @@ class AsioPlans {
   AsioPlans(const AsioPlans&) = delete;
   AsioPlans& operator=(const AsioPlans&) = delete;
 
-  // `query` is untrusted input; see agent/api/plans.h. `done` is called on the control thread,
+  // `query` is untrusted input; see api/plans.h. `done` is called on the control thread,
   // perhaps within this call, and perhaps not at shutdown.
   void answer(std::string query, std::shared_ptr<const View> view,
               std::function<void(ApiResponse)> done);

@@ -12,7 +12,6 @@
 
 #include <asio/io_context.hpp>
 
-#include "agent/api/view.h"
 #include "agent/config/config.h"
 #include "agent/consul/asio_server.h"
 #include "agent/core/events.h"
@@ -20,6 +19,7 @@
 #include "agent/runtime/host/posix_follower.h"
 #include "agent/runtime/posix_dns_answers.h"
 #include "agent/runtime/posix_traffic.h"
+#include "api/view.h"
 #include "base/published.h"
 #include "collector/exposition/prometheus_exposition.h"
 #include "discovery/containers/posix_dns_relay_client.h"

@@ -3,9 +3,9 @@
 #include <charconv>
 #include <utility>
 
-#include "agent/api/api.h"
 #include "agent/http/handlers.h"
 #include "agent/net/posix_clock.h"
+#include "api/api.h"
 
 namespace muster::agent {
 namespace {

@@ -1,4 +1,4 @@
-// Serves a snapshot to other agents in parts (agent/api/operations.h).
+// Serves a snapshot to other agents in parts (api/operations.h).
 //
 // A driver (with an encoder thread). Lives on the control thread of the coordinator. It holds a
 // snapshot only while the snapshot is being read.
@@ -8,8 +8,8 @@
 #include <memory>
 #include <string>
 
-#include "agent/api/view.h"
 #include "agent/http/asio_api_worker.h"
+#include "api/view.h"
 
 namespace muster::agent {
 

@@ -10,8 +10,8 @@
 #include <memory>
 #include <string>
 
-#include "agent/api/view.h"
 #include "agent/config/config.h"
+#include "api/view.h"
 #include "base/error.h"
 #include "base/io/asio_worker.h"
 #include "base/time.h"

@@ -9,12 +9,12 @@
 
 #include <asio/io_context.hpp>
 
-#include "agent/api/view.h"
 #include "agent/config/config.h"
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/runtime/asio_snapshots.h"
 #include "agent/runtime/host/posix_heap_trim.h"
+#include "api/view.h"
 #include "base/io/asio_worker.h"
 #include "failover/consensus/sqlite_log.h"
 #include "workloads/sqlite_instances.h"

@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "agent/api/view.h"
+#include "api/view.h"
 #include "base/sample.h"
 #include "base/time.h"
 #include "collector/history/history.h"

@@ -7,10 +7,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/json.h"
 #include "agent/net/asio_reach.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/posix_self_inspection.h"
+#include "api/json.h"
 #include "base/hosts.h"
 #include "base/io/curl_transfers.h"
 #include "base/quantity.h"

@@ -1,15 +1,15 @@
 // Collects what `muster doctor` needs to know from one node.
 //
 // A driver (sockets, files). Any thread. Blocks for at most two seconds, unless the disk hangs. It
-// reports facts, and agent/cli/doctor_findings.h evaluates them. It connects only to members, to
+// reports facts, and cli/doctor_findings.h evaluates them. It connects only to members, to
 // ready instances and, on masters, to alert receivers.
 #pragma once
 
 #include <vector>
 
-#include "agent/api/response.h"
-#include "agent/api/view.h"
 #include "agent/config/config.h"
+#include "api/response.h"
+#include "api/view.h"
 #include "base/setting.h"
 
 namespace muster::agent {

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/view.h"
+#include "api/view.h"
 #include "base/published.h"
 #include "base/rng.h"
 #include "collector/exposition/prometheus_exposition.h"

@@ -8,10 +8,10 @@
 
 #include <pthread.h>
 
-#include "agent/api/query.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "alerting/re2_whole_match.h"
+#include "api/query.h"
 #include "base/io/curl_transfers.h"
 #include "collector/exposition/sampler.h"
 #include "collector/node/workloads.h"

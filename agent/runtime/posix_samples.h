@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "agent/api/view.h"
 #include "agent/core/effects.h"
+#include "api/view.h"
 #include "base/model/readings.h"
 #include "base/published.h"
 

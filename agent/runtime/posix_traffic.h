@@ -13,10 +13,10 @@
 #include <set>
 #include <string>
 
-#include "agent/api/view.h"
 #include "agent/config/config.h"
 #include "agent/runtime/host/posix_drain_watch.h"
 #include "agent/runtime/host/prometheus_request_metrics.h"
+#include "api/view.h"
 #include "collector/exposition/prometheus_exposition.h"
 #include "discovery/traffic/posix_nat.h"
 #include "discovery/traffic/posix_router.h"

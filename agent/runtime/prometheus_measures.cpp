@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/alerts.h"
+#include "api/alerts.h"
 #include "base/model/fitness.h"
 #include "base/serving/serving.h"
 #include "failover/placement.h"

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "agent/api/view.h"
+#include "api/view.h"
 #include "base/model/gossip.h"
 #include "collector/exposition/prometheus_exposition.h"
 

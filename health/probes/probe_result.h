@@ -27,7 +27,7 @@ struct UnitRestart {
   Duration start_time{};  // a unit that has run for less is still starting, and is left alone
 };
 
-// A measurement other than the duration. agent/api/check_metrics.cpp maps each to a metric name.
+// A measurement other than the duration. api/check_metrics.cpp maps each to a metric name.
 enum class Figure {
   HttpStatus,
   HttpRedirects,

@@ -7,7 +7,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/alertmanager.h"
 #include "alerting/config/yaml_alerts.h"
 #include "alerting/node/builtin_rules.h"
 #include "alerting/node/rules_file.h"
@@ -15,6 +14,7 @@
 #include "alerting/receivers/curl_messages.h"
 #include "alerting/receivers/mustache_templates.h"
 #include "alerting/routing.h"
+#include "api/alertmanager.h"
 #include "base/problem.h"
 
 namespace {

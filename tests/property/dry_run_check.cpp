@@ -3,7 +3,7 @@
 #include <set>
 #include <string>
 
-#include "agent/api/dry_run.h"
+#include "api/dry_run.h"
 #include "base/text.h"
 #include "failover/state/commands.h"
 

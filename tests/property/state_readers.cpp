@@ -4,8 +4,8 @@
 #include <map>
 #include <utility>
 
-#include "agent/api/request.h"
 #include "alerting/rules.h"
+#include "api/request.h"
 #include "base/wire/protobuf_codec.h"
 #include "failover/placement/assignment_list.h"
 #include "failover/placement/prefetch.h"

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/live_rows.h"
-#include "agent/api/view.h"
 #include "alerting/rule_candidates.h"
+#include "api/live_rows.h"
+#include "api/view.h"
 #include "base/rng.h"
 #include "discovery/listing.h"
 #include "failover/assignment_tracker.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "agent/api/command_kinds.h"
 #include "agent/core/common_version.h"
+#include "api/command_kinds.h"
 #include "failover/leases/lease.h"
 #include "failover/state/commands.h"
 

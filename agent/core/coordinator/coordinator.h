@@ -16,7 +16,6 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/view.h"
 #include "agent/core/coordinator/agent_sessions.h"
 #include "agent/core/coordinator/agent_updates.h"
 #include "agent/core/coordinator/check_dispatch.h"
@@ -29,6 +28,7 @@
 #include "agent/core/coordinator/outage_evidence.h"
 #include "agent/core/coordinator/outage_finder.h"
 #include "agent/core/coordinator/witnesses.h"
+#include "api/view.h"
 #include "base/pacer.h"
 #include "failover/autoscale/sampling.h"
 #include "failover/jobs/cron_scheduler.h"

@@ -3,9 +3,9 @@
 // Pure. The coordinator calls it with what each agent has reported about its own rules.
 #pragma once
 
-#include "agent/api/view.h"
 #include "agent/core/coordinator/agent_sessions.h"
 #include "alerting/node_rule.h"
+#include "api/view.h"
 
 namespace muster::agent {
 

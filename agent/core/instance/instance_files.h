@@ -13,9 +13,9 @@
 #include <optional>
 #include <string>
 
-#include "agent/api/view.h"
 #include "agent/core/instance/secret_history.h"
 #include "agent/core/instance_effects.h"
+#include "api/view.h"
 #include "configuration/debouncer.h"
 
 namespace muster::agent {

@@ -12,8 +12,8 @@
 #include <variant>
 #include <vector>
 
-#include "agent/api/view.h"
 #include "agent/core/instance_effects.h"
+#include "api/view.h"
 
 namespace muster::agent {
 

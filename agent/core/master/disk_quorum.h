@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/view.h"
+#include "api/view.h"
 #include "base/time.h"
 
 namespace muster::agent {

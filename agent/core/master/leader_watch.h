@@ -6,8 +6,8 @@
 #include <optional>
 #include <utility>
 
-#include "agent/api/view.h"
 #include "agent/core/electorate.h"
+#include "api/view.h"
 #include "base/ids.h"
 #include "base/time.h"
 

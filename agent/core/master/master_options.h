@@ -7,13 +7,13 @@
 #include <map>
 #include <optional>
 
-#include "agent/api/view.h"
 #include "agent/core/coordinator/coordinator_options.h"
 #include "agent/core/credentials.h"
 #include "agent/core/effects.h"
 #include "agent/core/master/issuing.h"
 #include "alerting/dispatcher.h"
 #include "alerting/rules.h"
+#include "api/view.h"
 #include "base/ip_address.h"
 #include "failover/consensus/raft_engine.h"
 

@@ -2,13 +2,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/api/api.h"
-#include "agent/api/command_kinds.h"
-#include "agent/api/dry_run.h"
-#include "agent/api/routes.h"
 #include "agent/core/master/command_admission.h"
 #include "agent/core/master/command_preparation.h"
 #include "agent/core/master/master.h"
+#include "api/api.h"
+#include "api/command_kinds.h"
+#include "api/dry_run.h"
+#include "api/routes.h"
 #include "base/overloaded.h"
 #include "identity/presented_certificate.h"
 

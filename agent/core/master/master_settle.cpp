@@ -3,10 +3,10 @@
 #include <cstdio>
 #include <utility>
 
-#include "agent/api/command_kinds.h"
 #include "agent/core/common_version.h"
 #include "agent/core/master/master.h"
 #include "agent/core/state_size.h"
+#include "api/command_kinds.h"
 #include "base/overloaded.h"
 #include "failover/consensus/state_validation.h"
 #include "failover/state/interim_versions.h"

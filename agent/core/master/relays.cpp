@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/api/logs.h"
-#include "agent/api/response.h"
-#include "agent/api/transfer_time.h"
 #include "agent/core/repeatable_read.h"
+#include "api/logs.h"
+#include "api/response.h"
+#include "api/transfer_time.h"
 #include "base/problem.h"
 
 namespace muster::agent {

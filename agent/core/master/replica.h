@@ -9,7 +9,7 @@
 #include <memory>
 #include <utility>
 
-#include "agent/api/command_kinds.h"
+#include "api/command_kinds.h"
 #include "base/copy_on_write.h"
 #include "base/model/cluster_state.h"
 #include "failover/state/commands.h"

@@ -2,11 +2,11 @@
 
 #include <chrono>
 
-#include "agent/api/command_kinds.h"
-#include "agent/api/transfer_time.h"
 #include "agent/core/common_version.h"
 #include "agent/core/master/command_preparation.h"
 #include "agent/core/master/master.h"
+#include "api/command_kinds.h"
+#include "api/transfer_time.h"
 
 namespace muster::agent {
 namespace {

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/view.h"
 #include "agent/core/events.h"
 #include "agent/core/node/witness.h"
+#include "api/view.h"
 #include "base/rng.h"
 #include "discovery/directory.h"
 #include "health/membership/member_history.h"

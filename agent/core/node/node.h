@@ -16,7 +16,6 @@
 #include <variant>
 #include <vector>
 
-#include "agent/api/view.h"
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/core/instance/supervisor.h"
@@ -38,6 +37,7 @@
 #include "agent/core/node/trust.h"
 #include "agent/core/renewing.h"
 #include "agent/core/streams.h"
+#include "api/view.h"
 #include "base/model/identity.h"
 #include "base/rng.h"
 #include "base/time.h"

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/api/routes.h"
 #include "agent/core/node/node.h"
+#include "api/routes.h"
 #include "identity/presented_certificate.h"
 
 namespace muster::agent {

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 
-#include "agent/api/view.h"
 #include "agent/core/events.h"
 #include "agent/core/node/blocked_ports.h"
 #include "agent/core/node/effect_queue.h"
@@ -14,6 +13,7 @@
 #include "agent/core/node/own_conditions.h"
 #include "agent/core/node/preflights.h"
 #include "agent/core/node/session.h"
+#include "api/view.h"
 #include "health/membership/swim.h"
 
 namespace muster::agent {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/api/transfer_time.h"
 #include "agent/core/repeatable_read.h"
+#include "api/transfer_time.h"
 
 namespace muster::agent {
 namespace {

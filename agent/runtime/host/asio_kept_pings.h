@@ -13,7 +13,7 @@
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
-#include "agent/api/http_ports.h"
+#include "api/http_ports.h"
 
 namespace muster::agent {
 

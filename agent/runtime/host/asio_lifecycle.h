@@ -12,10 +12,10 @@
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
 
-#include "agent/api/view.h"
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/runtime/host/asio_notify.h"
+#include "api/view.h"
 
 namespace muster::agent {
 

@@ -12,7 +12,7 @@
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
-#include "agent/api/view.h"
+#include "api/view.h"
 #include "base/published.h"
 #include "base/time.h"
 

@@ -10,7 +10,7 @@
 #include <mutex>
 #include <string>
 
-#include "agent/api/http_ports.h"
+#include "api/http_ports.h"
 #include "base/error.h"
 #include "base/time.h"
 

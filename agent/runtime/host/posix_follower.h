@@ -9,7 +9,7 @@
 #include <mutex>
 #include <thread>
 
-#include "agent/api/view.h"
+#include "api/view.h"
 #include "base/published.h"
 #include "base/time.h"
 

@@ -8,7 +8,7 @@
 #include <mutex>
 #include <optional>
 
-#include "agent/api/http_ports.h"
+#include "api/http_ports.h"
 
 namespace muster::agent {
 

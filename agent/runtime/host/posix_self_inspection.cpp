@@ -7,9 +7,9 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "agent/api/redaction.h"
 #include "agent/net/posix_clock.h"
 #include "alerting/problems/components.h"
+#include "api/redaction.h"
 #include "base/io/posix_file.h"
 #include "base/quantity.h"
 #include "configuration/vault.h"

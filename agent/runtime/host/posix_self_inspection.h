@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/view.h"
 #include "agent/config/config.h"
 #include "agent/config/posix_file_stamp.h"
 #include "agent/core/events.h"
+#include "api/view.h"
 
 namespace muster::agent {
 

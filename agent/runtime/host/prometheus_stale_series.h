@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "agent/api/view.h"
+#include "api/view.h"
 #include "collector/exposition/prometheus_exposition.h"
 
 namespace muster::agent {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "agent/api/view.h"
+#include "api/view.h"
 
 namespace muster::agent {
 

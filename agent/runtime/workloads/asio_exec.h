@@ -12,8 +12,8 @@
 
 #include <asio/io_context.hpp>
 
-#include "agent/api/exec.h"
 #include "agent/runtime/workloads/asio_workloads.h"
+#include "api/exec.h"
 
 namespace muster::agent {
 

@@ -13,7 +13,6 @@
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
-#include "agent/api/view.h"
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/runtime/host/asio_volumes.h"
@@ -31,6 +30,7 @@
 #include "agent/runtime/workloads/instance_driver.h"
 #include "agent/runtime/workloads/posix_exec_prober.h"
 #include "agent/runtime/workloads/posix_workload_context.h"
+#include "api/view.h"
 #include "health/probes/asio_prober.h"
 
 namespace muster::agent {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "agent/api/logs.h"
-#include "agent/api/response.h"
+#include "api/logs.h"
+#include "api/response.h"
 
 namespace muster::agent {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "agent/api/transfer_time.h"
+#include "api/transfer_time.h"
 
 namespace muster::agent {
 namespace {

@@ -190,8 +190,6 @@ struct AlertingConfig {
   std::vector<std::string> secrets;      // every Secret::name, sorted
   // Likely mistakes and their locations. Filled only with ConfigReadOptions::wants_advice.
   std::vector<std::string> advice;
-  // The first feature used that masters older than 0.10 cannot read; empty if none.
-  std::string first_new_feature;
 };
 
 [[nodiscard]] std::vector<Secret*> secrets_of(Integration& integration);

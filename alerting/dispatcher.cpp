@@ -17,9 +17,8 @@ constexpr Duration kHoldMax = std::chrono::seconds(1);  // the longest wait for 
 }  // namespace
 
 Dispatcher::Dispatcher(DeliveryOptions options, NodeName self, const ClusterState& state,
-                       std::uint32_t version, Instant now)
+                       Instant now)
     : options_(std::move(options)),
-      legacy_(version < kRelease0_9),
       intake_(state),
       pipeline_(options_),
       // A placeholder until refresh_muting().
@@ -40,22 +39,8 @@ void Dispatcher::restore(WallTime wall, Instant now) {
   if (std::exchange(restored_, true)) return;
   const auto& alerts = followed_;
   for (const auto& [id, alert] : alerts) pipeline_.restore(id, alert, wall, now);
-  if (!legacy_)
-    pipeline_.note_all(
-        [&](const std::string& id) { return alerts.at(id).source == AlertSource::Unspecified; });
-}
-
-// Called when the last old master has been upgraded. Writes all known alerts in the current format.
-void Dispatcher::upgrade(const ClusterState& state) {
-  legacy_ = false;
-  followed_ = state.alerts;
-  std::vector<Alert> firing;
-  pipeline_.each_firing(
-      [&](const std::string& /*id*/, const Alert& alert) { firing.push_back(alert); });
-  intake_.adopt(state);
-  intake_.of_cluster(firing);
-  outbox_.add_changes(intake_.take_changes());
-  pipeline_.note_all([](const std::string& /*id*/) { return true; });
+  pipeline_.note_all(
+      [&](const std::string& id) { return alerts.at(id).source == AlertSource::Unspecified; });
 }
 
 void Dispatcher::configure(DeliveryOptions options) {
@@ -87,7 +72,7 @@ void Dispatcher::continue_without_writes(WallTime wall, Instant now) {
   outbox_.release_unwritten(now);
   unwritten_ = true;
   leader_lease_.led_at(now);
-  if (legacy_ || outbox_.size() >= kUnwrittenMax) return;
+  if (outbox_.size() >= kUnwrittenMax) return;
   for (ChangeAlerts& change : intake_.take_changes()) {
     for (const std::string& id : change.ended) {
       pipeline_.end(id, wall, now);
@@ -166,20 +151,6 @@ void Dispatcher::follow(const ClusterState& state, WallTime wall, Instant now) {
   }
 }
 
-void Dispatcher::follow_cluster(WallTime wall, Instant now) {
-  if (!cluster_) return;
-  const std::vector<Alert> firing = *std::exchange(cluster_, std::nullopt);
-  if (!legacy_) return intake_.of_cluster(firing);
-  std::set<std::string> ended;
-  pipeline_.each_firing([&](const std::string& id, const Alert& /*alert*/) { ended.insert(id); });
-  for (const Alert& alert : firing) {
-    const std::string id = fingerprint(alert.labels);
-    ended.erase(id);
-    fire(id, alert);
-  }
-  for (const std::string& id : ended) pipeline_.end(id, wall, now);
-}
-
 void Dispatcher::expire(WallTime wall) {
   if (wall < expires_) return;
   expires_ = WallTime::max();
@@ -199,7 +170,7 @@ void Dispatcher::await_nodes(const ClusterState& state, Instant now) {
     awaited_.erase(awaited_.begin());
   }
   const bool kept = !intake_.has_changes() && outbox_.empty();
-  if (now < awaited_until_ && !legacy_ && !(awaited_.empty() && kept)) return;
+  if (now < awaited_until_ && !(awaited_.empty() && kept)) return;
   awaited_.clear();
   awaited_until_ = kNever;
   muting_stale_ = true;
@@ -232,12 +203,6 @@ void Dispatcher::refresh_muting(const ClusterState& state, WallTime wall, Instan
   muted_at_ = now;
 }
 
-void Dispatcher::write_legacy_record(const std::string& id) {
-  if (auto record = pipeline_.legacy_record(id)) {
-    outbox_.add(AlertFiring{id, std::move(*record)});
-  }
-}
-
 void Dispatcher::drain(const ClusterState& state) {
   for (PipelineEffect& effect : pipeline_.take_effects()) {
     std::visit(Overloaded{
@@ -249,13 +214,10 @@ void Dispatcher::drain(const ClusterState& state) {
                      // A repeated notification needs a write only to prove that this master still
                      // leads. Any command that is already queued proves that too.
                      if (repeats && outbox_.has_unproposed()) return;
-                     if (!legacy_) return outbox_.add_in_parts(std::move(note));
-                     for (const std::string& id : note.fingerprints) write_legacy_record(id);
+                     outbox_.add_in_parts(std::move(note));
                    },
                    [&](Forgotten& one) {
-                     if (!legacy_ && state.alerts.contains(one.fingerprint))
-                       intake_.forget(one.fingerprint);
-                     if (legacy_) outbox_.add(AlertResolved{std::move(one.fingerprint)});
+                     if (state.alerts.contains(one.fingerprint)) intake_.forget(one.fingerprint);
                    },
                },
                effect);
@@ -274,13 +236,13 @@ void Dispatcher::send_noted(const ClusterState& state, WallTime wall, Instant no
       const auto kept = state.alerts.find(id);
       return kept != state.alerts.end() && find_notification_record(kept->second, flow) == nullptr;
     };
-    if (!legacy_ && !unwritten_) pipeline_.unannounce(flow, lost);
+    if (!unwritten_) pipeline_.unannounce(flow, lost);
     pipeline_.on_noted(flow, wall, now);
   }
 }
 
 std::optional<Duration> Dispatcher::heartbeat_interval() const {
-  if (legacy_ || !options_.config->heartbeat) return std::nullopt;
+  if (!options_.config->heartbeat) return std::nullopt;
   return options_.config->heartbeat_interval;
 }
 
@@ -294,12 +256,10 @@ void Dispatcher::send_heartbeat(const ClusterState& state, Instant now) {
   }
 }
 
-void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime wall,
-                      Instant now) {
+void Dispatcher::step(const ClusterState& state, WallTime wall, Instant now) {
   if (!evaluated_) return;
   restore(wall, now);
   if (silences_.step(now)) matches_due_ = std::min(matches_due_, now + kHoldMax);
-  if (legacy_ && version >= kRelease0_9 && outbox_.empty()) upgrade(state);
   if (std::exchange(changed_, false)) {
     if (options_.config->alertmanagers.empty()) {
       forwarding_.reset();
@@ -313,12 +273,10 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
       }
     }
   }
-  follow_cluster(wall, now);
-  if (!legacy_) {
-    intake_.follow_nodes(state);
-    follow(state, wall, now);
-    expire(wall);
-  }
+  if (const auto firing = std::exchange(cluster_, std::nullopt)) intake_.of_cluster(*firing);
+  intake_.follow_nodes(state);
+  follow(state, wall, now);
+  expire(wall);
   await_nodes(state, now);
   muting_stale_ = muting_stale_ || !muting_.holds_for(state, wall);
   const auto sends = [&] { return outbox_.has_ready() && leader_lease_.holds(now); };
@@ -341,7 +299,7 @@ std::vector<CommandBody> Dispatcher::take_commands(Instant now) {
   if (!outbox_.may_write(now)) return {};
   // Queue alert changes after the Notes, because a Note refers to the alerts that were firing when
   // it was created. Queue no changes while writes are failing.
-  if (!legacy_ && intake_.has_changes() && !outbox_.last_write_failed())
+  if (intake_.has_changes() && !outbox_.last_write_failed())
     outbox_.add_changes(intake_.take_changes());
   return outbox_.start_write(now);
 }

@@ -2,9 +2,7 @@
 //
 // A core; one for each term. Every firing alert is first written to the replicated state
 // (alerting/intake.h). From there it goes to receivers (pipeline.h) and Alertmanagers
-// (forwarding.h), so the next coordinator can continue where this one stopped. While any master is
-// older than 0.9, only cluster alerts exist, and they are written in the legacy format
-// that such a master reads.
+// (forwarding.h), so the next coordinator can continue where this one stopped.
 #pragma once
 
 #include <map>
@@ -33,9 +31,8 @@ class Dispatcher {
   // firing alerts, but at most for this long.
   static constexpr Duration kNodesAwaited = std::chrono::seconds(10);
 
-  // `self` is the coordinator's node. `version` is the command version that all masters can read.
-  Dispatcher(DeliveryOptions options, NodeName self, const ClusterState& state,
-             std::uint32_t version, Instant now);
+  // `self` is the coordinator's node.
+  Dispatcher(DeliveryOptions options, NodeName self, const ClusterState& state, Instant now);
 
   void configure(DeliveryOptions options);
   // Takes the complete result of alerting::evaluate(). Call at least once a second.
@@ -52,7 +49,7 @@ class Dispatcher {
 
   // Call after each of the functions above, after each change of the state, and at deadline().
   // Cheap when nothing is due.
-  void step(const ClusterState& state, std::uint32_t version, WallTime wall, Instant now);
+  void step(const ClusterState& state, WallTime wall, Instant now);
   [[nodiscard]] Instant deadline() const;
   // Returns the commands to propose, in order. Returns none while on_written() is outstanding.
   [[nodiscard]] std::vector<CommandBody> take_commands(Instant now);
@@ -64,9 +61,7 @@ class Dispatcher {
 
  private:
   void restore(WallTime wall, Instant now);  // loads, once, what earlier coordinators have sent
-  void upgrade(const ClusterState& state);
   void follow(const ClusterState& state, WallTime wall, Instant now);
-  void follow_cluster(WallTime wall, Instant now);
   void fire(const std::string& id, Alert alert);
   void resolve(const std::string& id, const Labels& labels, WallTime at, Instant now);
   void expire(WallTime wall);
@@ -77,19 +72,17 @@ class Dispatcher {
   void refresh_muting(const ClusterState& state, WallTime wall, Instant now);
   void send_noted(const ClusterState& state, WallTime wall, Instant now);
   void drain(const ClusterState& state);
-  void write_legacy_record(const std::string& id);
   [[nodiscard]] std::optional<Duration> heartbeat_interval() const;  // nullopt if none are sent
   void send_heartbeat(const ClusterState& state, Instant now);
 
   DeliveryOptions options_;
-  bool legacy_;             // a master is older than 0.9
   bool changed_ = true;     // the alerting configuration has changed
   bool evaluated_ = false;  // of_cluster() was called; nothing is sent before that
   bool restored_ = false;
   Intake intake_;
   Pipeline pipeline_;
   std::optional<Forwarding> forwarding_;
-  // The alerts that pipeline_ knows. Not updated while legacy_ is set.
+  // The alerts that pipeline_ knows.
   CowMap<std::string, AlertRecord> followed_;
   std::optional<std::vector<Alert>> cluster_;  // the last of_cluster() input, until it is processed
   WallTime expires_{};  // no alert posted through the API expires before this time

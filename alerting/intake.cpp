@@ -29,16 +29,12 @@ void keep_incident(const Labels& before, Labels& annotations) {
 
 }  // namespace
 
-void Intake::adopt(const ClusterState& state) {
-  nodes_ = state.nodes;
-  owned_.erase("");
+Intake::Intake(const ClusterState& state) : nodes_(state.nodes) {
   for (const auto& [id, alert] : state.alerts) {
     if (alert.over || alert.source == AlertSource::Outside) continue;
     const NodeName owner(alert.source == AlertSource::Node ? text_in(alert.labels, "node") : "");
     owned_[owner].emplace(id, Firing{alert.annotations, alert.starts_at});
-    const auto node = nodes_.find(owner);
-    const bool runs_rules = node != nodes_.end() && node->second.info.state_version >= kRelease0_9;
-    if (!owner.empty() && !runs_rules) end(owner, id);
+    if (!owner.empty() && !nodes_.contains(owner)) end(owner, id);
   }
 }
 
@@ -90,9 +86,7 @@ void Intake::of_node(const NodeName& node, const rpc::NodeAlerts& report) {
 
 void Intake::follow_nodes(const ClusterState& state) {
   state.nodes.changes_since(nodes_, [&](const auto* was, const auto* is) {
-    if (is == nullptr || is->second.info.state_version < kRelease0_9) {
-      take((is != nullptr ? is : was)->first, {}, true);
-    }
+    if (is == nullptr) take(was->first, {}, true);
   });
   nodes_ = state.nodes;
 }

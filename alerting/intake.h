@@ -21,16 +21,13 @@ namespace muster::alerting {
 
 class Intake {
  public:
-  explicit Intake(const ClusterState& state) { adopt(state); }
-  // Treats the alerts in `state`, which another writer stored, as already reported.
-  void adopt(const ClusterState& state);
+  explicit Intake(const ClusterState& state);
 
   void of_cluster(const std::vector<Alert>& firing);  // takes all firing cluster alerts
   // The report is untrusted. Alerts that are invalid, name another node or exceed kAlertsOfNodeMax
   // are ignored.
   void of_node(const NodeName& node, const rpc::NodeAlerts& report);
-  // Resolves the alerts of nodes that were forgotten, or whose agents are too old to evaluate
-  // rules.
+  // Resolves the alerts of nodes that were forgotten.
   void follow_nodes(const ClusterState& state);
   void expired(const std::string& id) { expired_.insert(id); }  // for an alert posted to the API
   void forget(const std::string& id) { forgotten_.insert(id); }

@@ -445,15 +445,4 @@ void Pipeline::note_all(const std::function<bool(const std::string&)>& which) {
   }
 }
 
-std::optional<AlertRecord> Pipeline::legacy_record(const std::string& id) const {
-  const auto found = alerts_.find(id);
-  if (found == alerts_.end()) return std::nullopt;
-  AlertRecord record = record_of(found->second.alert);
-  for (const NotificationState& state : found->second.states) {
-    if (!state.accepted) return record_of(found->second.alert);
-    record.notified_at = std::max(record.notified_at, flows_.at(state.flow).accepted_at);
-  }
-  return record;
-}
-
 }  // namespace muster::alerting

@@ -83,8 +83,6 @@ class Pipeline {
   void each_firing(const std::function<void(const std::string&, const Alert&)>& visit) const;
   // Notes who was told of these: the state has them from a coordinator before 0.9.
   void note_all(const std::function<bool(const std::string&)>& which);
-  // As a coordinator before 0.9 writes it down; nothing: it is not tracked.
-  [[nodiscard]] std::optional<AlertRecord> legacy_record(const std::string& id) const;
 
  private:
   struct NotificationState {  // of an alert in a flow

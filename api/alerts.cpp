@@ -56,10 +56,7 @@ json nodes_without_rules(const ClusterState& state) {
   json nodes = json::array();
   for (const auto& [name, node] : state.nodes) {
     if (node.state != NodeState::Alive || node.info.history_keep > Duration{0}) continue;
-    const bool old = node.info.state_version < kRelease0_9;
-    nodes.push_back(
-        {{"node", name},
-         {"why", old ? "its agent is too old" : "it keeps no history (history.interval: 0s)"}});
+    nodes.push_back({{"node", name}, {"why", "it keeps no history (history.interval: 0s)"}});
   }
   return nodes;
 }

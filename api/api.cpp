@@ -69,9 +69,9 @@ void add_master_status(const MasterView& master, json& out) {
   out["brake_engaged"] = state.brake.has_value();
 }
 
-// Nobody ends its exclusive copies while its agent is frozen or dead. An older agent has none.
+// Nobody ends its exclusive copies while its agent is frozen or dead.
 bool lacks_fencer(const NodeInfo& info) {
-  return info.takes_workloads && info.state_version >= kRelease0_9 &&
+  return info.takes_workloads &&
          std::none_of(info.fencers.begin(), info.fencers.end(),
                       [](const std::string& one) { return one == "systemd" || one == "keeper"; });
 }

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 
 #include "base/model/command.h"
@@ -21,9 +20,6 @@ inline constexpr std::size_t kCommandKinds = kCommandTable.size();
 
 // Makes it the command of this client, whatever whoever passes it on says of that.
 void attribute(Command& command, const Actor& actor);
-
-// The Command::version to write it as: the least that has its kind, and what is in it.
-[[nodiscard]] std::uint32_t version_of(const CommandBody& body);
 
 // Applying it may change what every agent has to know (agent/core/facts.h).
 [[nodiscard]] inline bool changes_facts(const CommandBody& body) {

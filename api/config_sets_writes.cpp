@@ -7,7 +7,6 @@
 #include "api/config_sets.h"
 #include "api/write_handlers.h"
 #include "api/writes.h"
-#include "base/model/legacy_texts.h"
 #include "base/problem.h"
 
 namespace muster::agent {
@@ -40,11 +39,9 @@ ApiResponse change_config_set(Request& request, Result<CommandBody> command) {
   if (put != nullptr) put->expected = *expected;
   const auto outcome = request.propose(std::move(*command));
   if (outcome) return changed_response(*outcome);
-  const bool is_outdated =
-      outcome.error().precondition_failed ||
-      (*expected && is_legacy_precondition_failure(outcome.error(), request.name));
-  return is_outdated ? problem(412, "precondition failed", outcome.error().text)
-                     : problem(outcome.error());
+  return outcome.error().precondition_failed
+             ? problem(412, "precondition failed", outcome.error().text)
+             : problem(outcome.error());
 }
 
 ApiResponse propose_secrets(Request& request, PutSecret put) {

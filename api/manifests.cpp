@@ -43,48 +43,27 @@ ApiResponse manifest_response(const Outcome& outcome, std::size_t documents) {
   return results_response(results, outcome.changed);
 }
 
-// Proposes one command per YAML document. Used for a single document, and while a master is too old
-// for ApplyManifest. Jobs go first, because other workloads may have to wait for their next run.
-ApiResponse propose_one_by_one(Request& request, const ApplyManifest& manifest) {
-  std::vector<std::pair<std::size_t, CommandBody>> writes;  // document number, command
-  for (const PutWorkload& put : manifest.workloads) writes.emplace_back(writes.size(), put);
-  std::stable_partition(writes.begin(), writes.end(), [](const auto& write) {
-    return get<PutWorkload>(write.second).spec.job.has_value();
-  });
-  for (const RegisterService& put : manifest.services) writes.emplace_back(writes.size(), put);
-  for (const PutCheck& put : manifest.checks) writes.emplace_back(writes.size(), put);
-  std::vector<std::string> results(writes.size());
-  std::size_t done = 0;
-  bool changed = false;
-  for (auto& [document, command] : writes) {
-    // Each write has its own ID, so that a retried request applies only the missing writes.
-    const std::string suffix = writes.size() == 1 ? "" : "/" + std::to_string(document);
-    auto outcome = request.propose(std::move(command), request.id + suffix);
-    if (!outcome) {
-      Error error = std::move(outcome.error());
-      const bool is_config_error =
-          error.code == Code::InvalidArgument || error.code == Code::Conflict;
-      if (done != 0) {
-        error.text += "; " + std::to_string(done) + " of " + std::to_string(writes.size()) +
-                      " documents were applied, because a master is too old to apply them together";
-      }
-      return problem(is_config_error ? manifest.located(document, std::move(error)) : error);
-    }
-    ++done;
-    changed = changed || outcome->changed;
-    results[document] = std::move(outcome->text);
-  }
-  return results_response(results, changed);
+// Pre: the manifest has exactly one document.
+CommandBody only_command_of(const ApplyManifest& manifest) {
+  if (!manifest.workloads.empty()) return manifest.workloads.front();
+  if (!manifest.services.empty()) return manifest.services.front();
+  return manifest.checks.front();
+}
+
+ApiResponse propose_document(Request& request, const ApplyManifest& manifest) {
+  auto outcome = request.propose(only_command_of(manifest));
+  if (outcome) return results_response({std::move(outcome->text)}, outcome->changed);
+  const Error& error = outcome.error();
+  const bool is_config_error = error.code == Code::InvalidArgument || error.code == Code::Conflict;
+  return problem(is_config_error ? manifest.located(0, error) : error);
 }
 
 ApiResponse propose_manifest(Request& request, const ApplyManifest& manifest) {
   request.subject = audit_subject_of(manifest);
-  if (manifest.size() <= 1 && !manifest.prune) return propose_one_by_one(request, manifest);
+  if (manifest.size() == 0 && !manifest.prune) return results_response({}, false);
+  if (manifest.size() == 1 && !manifest.prune) return propose_document(request, manifest);
   const auto outcome = request.propose(manifest);
-  if (outcome) return manifest_response(*outcome, manifest.size());
-  const bool has_old_master = outcome.error().precondition_failed;
-  if (has_old_master && !manifest.prune) return propose_one_by_one(request, manifest);
-  return problem(outcome.error());
+  return outcome ? manifest_response(*outcome, manifest.size()) : problem(outcome.error());
 }
 
 // Consul definitions are registered at the agent that received the request.
@@ -146,8 +125,6 @@ ApiResponse try_workloads(Request& request) {
   if (!manifest) return problem(manifest.error());
   manifest->dry_run = true;
   const auto outcome = request.propose(std::move(*manifest));
-  if (!outcome && outcome.error().precondition_failed)
-    return problem(404, "not found", "a master is too old for /v1/dry-run", "upgrade the masters");
   if (!outcome) return problem(outcome.error());
   nlohmann::json objects = nlohmann::json::array();
   for (const ObjectChange& one : changes_in(outcome->text)) {

@@ -22,9 +22,7 @@ ApiResponse refer_to_coordinator(const View& view) {
       next += " " + view.coordinator + " at " + found->second.info.http.text();
     }
   }
-  return problem(Error{Code::Unavailable,
-                       "the coordinator has changed, or is too old to relay a snapshot; " + next},
-                 next);
+  return problem(Error{Code::Unavailable, "the coordinator has changed; " + next}, next);
 }
 
 ApiResponse relayed_snapshot(Request& request) {

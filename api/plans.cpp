@@ -145,7 +145,8 @@ ApiResponse forecast_response(const View& view, const failover::WhatIfScenario& 
     if (server.voter) premises.voters.insert(server.name);
     const auto node = state.nodes.find(server.name);
     if (node == state.nodes.end()) continue;
-    premises.context.version = std::min(premises.context.version, node->second.info.state_version);
+    premises.context.version =
+        std::clamp(node->second.info.state_version, kOldestPeer, premises.context.version);
   }
   auto forecast = failover::what_if(state, view.now, supposed, premises);
   if (forecast && supposed.order) {

@@ -42,8 +42,8 @@ Exit say_outcome(const Target& target, const nlohmann::json& document, const std
 // The same for a command that changes something, or for its dry run. Adds the field `changed`.
 Exit say_change(const Target& target, bool changed, nlohmann::json document,
                 const std::string& text);
-// Prints an agent's answer to a change as JSON. An older agent does not send `changed`, which then
-// counts as true.
+// Prints an agent's answer to a change as JSON. An answer without `changed` counts as a
+// change.
 Exit say_change_json(const std::string& answer);
 // Prints explanations and next steps: on stdout, or on stderr if stdout is for JSON.
 void say_advice(const Target& target, const std::string& text);

@@ -63,38 +63,12 @@ Result<std::vector<Difference>> spec_differences(const AgentClient& client,
                                                           : write_json(workloads::to_json(*check)));
 }
 
-// An agent or a master before 0.12 has no dry run, so only the specs can be compared.
-Result<json> compare_specs(const AgentClient& client, const workloads::Manifest& manifest) {
-  json body{{"objects", json::array()}, {"changed", false}};
-  std::vector<std::pair<const char*, std::string>> documents;
-  documents.reserve(manifest.workloads.size() + manifest.checks.size());
-  for (const WorkloadSpec& spec : manifest.workloads) documents.emplace_back("workload", spec.name);
-  for (const CheckSpec& spec : manifest.checks) documents.emplace_back("check", spec.name);
-  for (const auto& [kind, name] : documents) {
-    const auto found = spec_differences(client, manifest, kind, name);
-    if (!found) return tl::unexpected(found.error());
-    body["objects"].push_back({{"kind", kind},
-                               {"name", name},
-                               {"result", found->empty() ? "would stay as it is" : "would change"},
-                               {"changed", !found->empty()}});
-    if (!found->empty()) body["changed"] = true;
-  }
-  complain({Code::Conflict,
-            "warning: the cluster is too old for a dry run, so only the specs are compared; "
-            "refusals, restarts and pruning are not shown"},
-           Exit::Done);
-  return body;
-}
-
 // `answer` is that of POST /v1/dry-run.
 Exit show_changes(const Target& target, const workloads::Manifest& manifest,
                   const Result<std::string>& answer) {
   const AgentClient client(target);
-  const Result<json> changes =
-      lacks_dry_run(answer) ? compare_specs(client, manifest)
-                            : answer.map([](const std::string& bytes) { return read_json(bytes); });
-  if (!changes) return complain(changes.error(), exit_of(changes.error().code));
-  const json& body = *changes;
+  if (!answer) return complain(answer.error(), exit_of(answer.error().code));
+  const json body = read_json(*answer);
   json all{{"workloads", json::array()}};
   for (const json& one : objects(body, "objects")) {
     const std::string kind = text(one, "kind");

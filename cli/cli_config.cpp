@@ -71,13 +71,6 @@ std::string put_body(const SetArguments& from, const std::vector<PutFile>& files
   return write_json(body);
 }
 
-// Whether the agent stores the modes of files. Releases before 0.10 refuse a file that has a mode.
-bool stores_modes(const Target& target) {
-  const json status = read_json(AgentClient(target).get("/v1/status").value_or("{}"));
-  const std::string version = text(status, "version");
-  return !version.starts_with("0.") || version.find('.', 2) != 3;
-}
-
 Exit put_files(const Target& target, const SetArguments& from) {
   const bool is_own = is_builtin_set(from.name);
   auto tree = read_paths(from.paths, !is_own);
@@ -89,12 +82,7 @@ Exit put_files(const Target& target, const SetArguments& from) {
   if (from.expected == 0U) headers = {{"If-None-Match", "*"}};
   if (from.expected > 0U) headers = {{"If-Match", '"' + std::to_string(*from.expected) + '"'}};
   const std::string path = set_path(from) + (from.prune ? "?prune" : "");
-  auto put = AgentClient(target).put(path, put_body(from, tree->files, !is_own), headers);
-  if (!put && put.error().code == Code::InvalidArgument && !stores_modes(target)) {
-    complain({Code::Conflict, "note: this agent is too old to store the modes of files"},
-             Exit::Done);
-    put = AgentClient(target).put(path, put_body(from, tree->files, false), headers);
-  }
+  const auto put = AgentClient(target).put(path, put_body(from, tree->files, !is_own), headers);
   const bool in_file = !put && put.error().code == Code::InvalidArgument;
   return in_file ? complain(put.error(), Exit::BadConfiguration) : say_field(target, put, "result");
 }

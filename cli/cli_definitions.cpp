@@ -25,12 +25,6 @@ std::vector<CheckSpec> all_checks(const workloads::ConsulFile& file) {
 
 // `answer` is that of POST /v1/dry-run.
 Exit show_definitions(const Target& target, const Result<std::string>& answer) {
-  if (lacks_dry_run(answer)) {
-    const char* result = "the definitions are valid; the cluster is too old to compare them";
-    return say_results(
-        target,
-        write_json({{"results", nlohmann::json::array({result})}, {"changed", true}}) + "\n");
-  }
   if (!answer) return complain(answer.error(), exit_of(answer.error().code));
   const nlohmann::json body = read_json(*answer);
   nlohmann::json results = nlohmann::json::array();
@@ -41,11 +35,6 @@ Exit show_definitions(const Target& target, const Result<std::string>& answer) {
 }
 
 }  // namespace
-
-bool lacks_dry_run(const Result<std::string>& answer) {
-  return !answer && answer.error().code == Code::NotFound &&
-         answer.error().text.find("/v1/dry-run") != std::string::npos;
-}
 
 Exit validate_definitions(const Target& target, const std::string& text, const std::string& file) {
   const auto read = workloads::read_consul_file(text, file, "node");

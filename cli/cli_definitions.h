@@ -11,9 +11,6 @@
 
 namespace muster::agent {
 
-// Whether the answer to POST /v1/dry-run says that the agent or a master is older than 0.12.
-[[nodiscard]] bool lacks_dry_run(const Result<std::string>& answer);
-
 // `file` is the file name for messages.
 [[nodiscard]] Exit validate_definitions(const Target& target, const std::string& text,
                                         const std::string& file);

@@ -14,7 +14,6 @@
 #include "agent/net/posix_clock.h"
 #include "base/json_text.h"
 #include "base/model/alert_record.h"
-#include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 #include "cli/cli_agent.h"
 #include "cli/cli_answers.h"
@@ -72,10 +71,7 @@ bool about(const json& event, const std::string& name) {
   };
   const std::string subject = raw("subject");
   if (subject == name || subject.substr(subject.find('/') + 1) == name) return true;
-  if (!subject.starts_with("instance/")) return false;
-  if (event.contains("instance")) return raw("workload") == name || raw("node") == name;
-  const EventFields older = legacy_event_fields(raw("kind"), subject, raw("text"));
-  return text_in(older, "workload") == name || text_in(older, "node") == name;
+  return subject.starts_with("instance/") && (raw("workload") == name || raw("node") == name);
 }
 
 void print_event(const Target& target, const json& event) {

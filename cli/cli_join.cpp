@@ -306,12 +306,6 @@ Status join_as_node(const Target& target, JoinArguments from) {
                        {"keyring", keyring_text(answer->gossip_keys)}},
                       from.config, config_text(node));
   if (!done) return done;
-  if (!from.dns_names.empty() &&
-      !identity::has_dns_name(answer->certificate, from.dns_names.front())) {
-    complain({Code::Conflict,
-              "warning: the certificate lacks --dns-name, because the coordinator is too old"},
-             Exit::Done);
-  }
   print_node(
       target,
       {true, answer->cluster, from.name, answer->role, from.advertise, directory, from.config},

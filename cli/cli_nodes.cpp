@@ -13,7 +13,6 @@
 #include "api/query.h"
 #include "base/ids.h"
 #include "base/json_text.h"
-#include "base/model/legacy_texts.h"
 #include "base/model/rollout_commands.h"
 #include "base/problem.h"
 #include "base/quantity.h"
@@ -129,8 +128,7 @@ Exit rebalance_nodes(const Target& target, const NodeArguments& typed) {
                     [&](const nlohmann::json& body) -> std::optional<Exit> {
                       if (yes(body, "under_way")) return std::nullopt;
                       const std::string last = text(body, "last");
-                      // An older master does not send "balanced".
-                      if (!yes(body, "balanced") && !last.ends_with(kBalanced))
+                      if (!yes(body, "balanced"))
                         return complain({Code::Conflict, last}, Exit::Failed);
                       if (!target.json()) std::puts(last.c_str());
                       return Exit::Done;

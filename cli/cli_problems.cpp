@@ -107,7 +107,7 @@ std::string all_problems_text(const Target& target) {
 }
 
 std::string problems_text(const Target& target, const std::string& subject) {
-  // An agent of an earlier release has no problem list. The rest of the explanation is still valid.
+  // The rest of the explanation is valid without this list.
   return first_problems_text(read_problems(target, subject).value_or(json()));
 }
 

@@ -91,7 +91,7 @@ Result<std::string> ask_agent(const Meant& meant, const std::string& path, Durat
   Result<std::string> answer = fail(Code::Unavailable, "");
   if (!relayed.empty()) answer = AgentClient(meant.through).download(relayed, kBytesMax, timeout);
   if (answer || answer.error().code == Code::InvalidArgument) return answer;
-  // An older agent lacks the route, and a user's certificate is passed on by masters only.
+  // A user's certificate is passed on by masters only.
   auto direct = AgentClient(meant.agent).download(path, kBytesMax, timeout);
   if (direct || relayed.empty() || exit_of(direct.error().code) != Exit::Unavailable)
     answer = std::move(direct);

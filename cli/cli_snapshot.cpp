@@ -127,11 +127,6 @@ Status save(const Target& target, const SnapshotArguments& arguments) {
   if (!bytes) return tl::unexpected(bytes.error());
   const auto snapshot = failover::decode_snapshot(*bytes);
   if (!snapshot) return about("what " + target.address + " answered", snapshot.error());
-  // Older agents do not check what they send. A newer one does, and its state cannot be read here.
-  if (snapshot->info.state_version <= kStateVersion) {
-    const auto state = state_of(*snapshot, "what " + target.address + " answered");
-    if (!state) return tl::unexpected(state.error());
-  }
   if (!arguments.passphrase_file.empty()) {
     bytes = with_passphrase(arguments.passphrase_file, [&](const std::string& passphrase) {
       return failover::seal(*bytes, passphrase);

@@ -225,7 +225,7 @@ void Listing::follow_external(const std::string& workload, const ClusterState& s
   const std::string service = listed_as(state, workload);
   if (service.empty()) return;
   const WorkloadSpec& spec = state.workloads.at(workload).spec;
-  const bool is_probed = state.version >= kRelease0_10 && !endpoint_checks(spec).empty();
+  const bool is_probed = !endpoint_checks(spec).empty();
   for (const Address& address : spec.external) {
     const auto check = state.checks.find(endpoint_check_name(workload, address));
     const bool exists = check != state.checks.end();

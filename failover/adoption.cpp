@@ -61,7 +61,7 @@ bool is_outdated(const ClusterState& state, const Placement& old, const rpc::Reg
 Adoptions adoptions(const ClusterState& state, const rpc::Register& registration) {
   Adoptions out;
   const auto node = state.nodes.find(registration.info.name);
-  if (state.version < kRelease0_12 || node == state.nodes.end()) return out;
+  if (node == state.nodes.end()) return out;
   std::set<std::string> paused;
   for (const rpc::RunningInstance& running : registration.running) {
     if (!is_unrecorded(state, running.instance)) continue;
@@ -107,8 +107,7 @@ std::vector<CommandBody> adoptions_after_reboot(const ClusterState& state,
                                                 WallTime left_at) {
   std::vector<CommandBody> commands;
   const auto node = state.nodes.find(registration.info.name);
-  if (state.version < kRelease0_12 || node == state.nodes.end() || why_closed(node->second))
-    return commands;
+  if (node == state.nodes.end() || why_closed(node->second)) return commands;
   std::map<std::string, std::uint32_t> adopted;
   for (const rpc::RunningInstance& running : registration.running) {
     const auto found = state.workloads.find(running.workload);

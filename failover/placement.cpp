@@ -200,7 +200,7 @@ bool PlanningRound::is_holder_away(const WorkloadRecord& record) {
 bool PlanningRound::may_be_active_elsewhere(const WorkloadRecord& record,
                                             const Placement& placement) {
   return (placement.active || record.holder_unknown) && placement.wanted == Wanted::Run &&
-         may_stay_active(draft_.state(), placement) && is_out_of_reach(draft_.state(), placement);
+         may_stay_active(placement) && is_out_of_reach(draft_.state(), placement);
 }
 
 PlanningRound::Turn PlanningRound::turn_of(const WorkloadRecord& record) const {
@@ -292,7 +292,6 @@ std::string PlanningRound::why_not_activated(const WorkloadRecord& record, const
 }
 
 void PlanningRound::update_promisers(const WorkloadRecord& record) {
-  if (draft_.context().version < kRelease0_11) return;
   const auto placements = [&]() -> const Placements& {
     return draft_.occupancy().instances_of(record.spec.name);
   };

@@ -53,7 +53,7 @@ std::vector<std::string> other_members(const ClusterState& state, const Placemen
 
 // What the instances of a workload need to keep one of them active without a coordinator.
 void add_peers(const ClusterState& state, const Placement& self, rpc::Assignment& item) {
-  if (state.version < kRelease0_10 || self.lease == Duration{0} || self.exclusive) return;
+  if (self.lease == Duration{0} || self.exclusive) return;
   const Placements all = placements_of(state, self.workload);
   for (const Placement* other : all) {
     if (other->active) item.active_token = other->token;
@@ -62,7 +62,7 @@ void add_peers(const ClusterState& state, const Placement& self, rpc::Assignment
   const auto elsewhere =
       std::ranges::find_if(all, [&](const Placement* other) { return other->node != self.node; });
   if (elsewhere == all.end() || all.size() > rpc::kLeasePeersMax + 1) return;
-  if (self.active && self.promisers && state.version >= kRelease0_11) {
+  if (self.active && self.promisers) {
     item.peer_list = self.promisers->version;
     for (const Promiser& one : self.promisers->members) {
       if (one.instance != 0 && item.peers.size() < rpc::kLeasePeersMax)
@@ -89,8 +89,8 @@ bool has_stayed_active(const ClusterState& state, const Placement& copy,
   if (said == registration.instances.end() || said->standing != Standing::Active || said->paused ||
       said->took_over)
     return false;
-  const bool is_back = is_out_of_reach(state, copy) && said->phase == Phase::Ready &&
-                       said->newest_peer != 0 && registration.info.state_version >= kRelease0_11;
+  const bool is_back =
+      is_out_of_reach(state, copy) && said->phase == Phase::Ready && said->newest_peer != 0;
   return (is_back || record->second.holder_unknown) &&
          std::ranges::none_of(placements_of(state, copy.workload), [](const Placement* one) {
            return one->active && one->status.standing == Standing::Active;
@@ -160,24 +160,6 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
       status.killed_at = {};
       status.killed_after = {};
       status.image.reset();
-    }
-    if (state.version < kRelease0_12) {
-      status.timed_out = status.owes_release = false;
-      status.release_failure.clear();
-    }
-    if (state.version < kRelease0_11) {
-      status.peer_list = 0;
-      status.paused = false;
-      status.address_conflict.clear();
-      status.start_ms = 0;
-      status.excluded = Excluded::No;
-      status.first_served_at = {};
-      status.failures.reset();
-    }
-    if (state.version < kRelease0_10) {
-      status.newest_peer = 0;
-      status.cannot_start = status.was_ready = false;
-      status.blind.clear();
     }
     const auto found = state.placements.find(status.instance);
     if (found == state.placements.end() || found->second.node != node) continue;

@@ -207,7 +207,7 @@ class ForecastSimulation {
 
   [[nodiscard]] bool stays_in_failsafe(const Placement& placement) const {
     const Placements all = placements_of(state(), placement.workload);
-    return may_stay_active(state(), placement) &&
+    return may_stay_active(placement) &&
            std::ranges::all_of(promisers_of(state(), placement, all), [&](const Promiser& one) {
              const auto peer = std::ranges::find(all, one.instance, &Placement::instance);
              return peer != all.end() && !(*peer)->lost && !out_.failed.contains(one.node);

@@ -2,8 +2,7 @@
 //
 // Core. A master stops when its log has a command that is too new for it, and cannot start again
 // until it is upgraded. So no command is proposed that any master cannot read: a client's request
-// is refused, and the cluster's own commands wait. A command that has an older form is written in
-// that form while any master needs it.
+// is refused, and the cluster's own commands wait.
 #pragma once
 
 #include <cstdint>
@@ -23,17 +22,11 @@ struct CommonVersion {
   std::string runs{};  // that master's muster version; empty if it has not registered yet
 };
 
-// A master that is not in the cluster state, or does not report its state version, counts as
-// running the first release.
+// A master that is not in the cluster state counts as the oldest that can take part.
 [[nodiscard]] CommonVersion common_version(const ClusterState& state,
                                            const std::map<NodeName, Address>& masters);
 
-// Fails with Conflict, naming the oldest master, if that master cannot read `body` in any form. For
-// an ApplyManifest the error has Error::precondition_failed, because the documents can still be
-// proposed one by one.
+// Fails with Conflict, naming the oldest master, if that master cannot read `body`.
 [[nodiscard]] Status check_readable(const CommandBody& body, const CommonVersion& common);
-
-// Returns the Command::version in which to write `body`. Pre: check_readable() has passed.
-[[nodiscard]] std::uint32_t version_for(const CommandBody& body, std::uint32_t common);
 
 }  // namespace muster::agent

@@ -236,8 +236,7 @@ ApiResponse Handlers::problems_read(const OpenRequest& request) {
   const bool is_worker_itself = request.exchange.is_own_node() && !request.exchange.certificate();
   if (!is_worker_itself && !is_isolated(*ports_.view())) {
     ApiResponse answer = cluster_read(request);
-    const bool is_too_old = answer.status == 404;
-    if (!is_too_old && (answer.status < 500 || !is_isolated(*ports_.view()))) return answer;
+    if (answer.status < 500 || !is_isolated(*ports_.view())) return answer;
   }
   const Making making(making_);
   const auto view = ports_.view();

@@ -66,8 +66,7 @@ ApiResponse Handlers::batch(const OpenRequest& request, const std::string& curso
 ApiResponse Handlers::first_batch(const OpenRequest& request, std::string& cursor, Blocking& read) {
   ApiResponse part = batch(request, cursor, read, false);
   const auto ahead = [&] {
-    const std::string_view newest = part.header(kNewestHeader);  // older masters do not say it
-    return part.status == 200 && !newest.empty() && number(cursor) > number(newest);
+    return part.status == 200 && number(cursor) > number(part.header(kNewestHeader));
   };
   for (Duration waited{}; ahead() && waited < kBehindMax; waited += kLookAgain) {
     Blocking never{Topic::Keys, "", false, std::numeric_limits<std::uint64_t>::max(), {}};

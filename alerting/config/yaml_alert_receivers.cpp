@@ -44,21 +44,16 @@ void skip_defaults_of_other_receivers(const YamlNode& global, AlertValues& value
   }
 }
 
-void refuse_other_receivers(const YamlNode& receiver, AlertValues& values) {
+void refuse_other_receivers(const YamlNode& receiver) {
   for (const ForeignKey& other : kOtherReceivers) {
     if (!receiver.has(other.key)) continue;
     const YamlNode list = receiver.key(other.key);
-    values.note_new_feature(list, "the key");
     if (!list.is_blank() && list.json() != "[]") list.wrong(other.instead);
   }
 }
 
 // Returns the defaults of each kind of receiver: Alertmanager's, overridden by `global`.
 std::vector<Integration> read_receiver_defaults(const YamlNode& global, AlertValues& values) {
-  values.note_new_keys(
-      global, {"http_config", "smtp_auth_identity", "smtp_auth_secret", "smtp_tls_config",
-               "smtp_force_implicit_tls", "slack_app_token", "slack_app_url", "telegram_bot_token",
-               "opsgenie_api_key", "opsgenie_api_url"});
   std::vector<Integration> all;
   for (const Channel channel : receiver_channels()) {
     Integration& defaults = all.emplace_back(Integration{.channel = channel});
@@ -77,8 +72,7 @@ class ReceiverReader {
 
   void read(const YamlNode& from, AlertingConfig& out) {
     Receiver receiver;
-    refuse_other_receivers(from, values_);
-    values_.note_new_keys(from, {"discord_configs", "pushover_configs", "opsgenie_configs"});
+    refuse_other_receivers(from);
     const YamlNode name = from.key("name");
     name.require("routes refer to a receiver by its name");
     if (name.read(receiver.name) &&
@@ -108,9 +102,8 @@ class ReceiverReader {
   void read_common(const YamlNode& from, Integration& to) {
     values_.given(from, "send_resolved").read(to.send_resolved);
     const YamlNode timeout = values_.given(from, "timeout");
-    if (const std::string written = from.peek("timeout"); written == "0" || written == "0s") {
-      values_.note_new_feature(timeout, "the value");  // 0 is Alertmanager's default
-    } else {
+    // 0 is Alertmanager's default.
+    if (const std::string written = from.peek("timeout"); written != "0" && written != "0s") {
       read_between(timeout, to.timeout, 100ms, 5min);
     }
     if (to.channel == Channel::Email) return;

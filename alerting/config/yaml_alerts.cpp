@@ -48,7 +48,6 @@ class Reader {
     read_clamped(values_.given(root.key("global"), "resolve_timeout"), out_.resolve_timeout, 1s,
                  24h * 30);
     read_receivers(root, values_, out_);
-    values_.note_new_keys(root, {"mute_time_intervals"});
     // the second is the older name
     for (const char* key : {"time_intervals", "mute_time_intervals"}) {
       for (const YamlNode& item :
@@ -60,7 +59,6 @@ class Reader {
       top.require("it names the receivers: write route: {receiver: NAME}");
     if (top.present()) route(top, out_.route, true);
     for (const YamlNode& item : root.key("inhibit_rules").items(kItemsMax, "a list of rules")) {
-      values_.note_new_keys(item, {"name"});
       if (std::string title; item.has("name"))
         item.key("name").read(title);  // the name is only documentation
       out_.inhibit_rules.push_back({matchers(item, "source_"), matchers(item, "target_"),
@@ -84,7 +82,6 @@ class Reader {
     if (!written || floods) return void(read_between(from, out, least, most));
     const Duration time = years ? std::min<Duration>(*written, 2s) / 1s * 365 * 24h : *written;
     out = std::clamp(time, least, most);
-    if (years) values_.note_new_feature(from, "the value");
     if (out != time)
       values_.warn(from, "is beyond the limit, so " + duration_text(out) + " is used");
   }
@@ -99,7 +96,6 @@ class Reader {
         std::string value;
         if (!valid_label_name(label)) node.wrong("is not a valid label name");
         const bool is_null = node.is_blank() && !node.is_text();
-        if (is_null) values_.note_new_feature(node, "an empty value");
         if (!is_null && !node.read(value)) continue;
         const Result<bool> tried = regex ? whole_match_("", value) : true;
         if (!tried) node.wrong(tried.error().text);
@@ -289,8 +285,6 @@ Result<std::shared_ptr<const AlertingConfig>> read_alerting_config(
   read_alerting_document(root, attachment, reading, *config);
   if (const std::vector<Error> errors = file->finish(); !errors.empty())
     return tl::unexpected(joined(errors));
-  if (file->is_extended() && config->first_new_feature.empty())
-    config->first_new_feature = "YAML's aliases, merge keys, yes and no";
   config->shown = root.json();
   if (const YamlNode files = attachment.key("template_files");
       files.is_mapping() && root.has("templates"))

@@ -34,11 +34,9 @@ void read_addresses(const YamlNode& from, const std::string& key, AlertValues& v
   const std::vector<std::string> all = key == "to" ? addresses_in(text) : std::vector{text};
   if (all.size() > kRecipientsMax) from.wrong("more than " + std::to_string(kRecipientsMax));
   const bool has_tags = text.find("{{") != std::string::npos;
-  if (has_tags) values.note_new_feature(from, "a template");
   for (const std::string& one : all) {
     if (!mailbox_of(one).empty()) continue;
     if (has_tags) return void(values.text(from, text));
-    values.note_new_feature(from, "the value");
     const std::string address = trimmed_text(one);
     if (!address.empty() && mailbox_of(address).empty())
       values.warn(from, in_quotes(one) +
@@ -86,7 +84,6 @@ void read_mail_headers(const YamlNode& from, AlertValues& values, Integration& o
       node.wrong(
           "every recipient would see this header, and its addresses would get no mail: add an item "
           "to email_configs");
-    if (lower_name == "to" || lower_name == "from") values.note_new_feature(node, "the header");
     std::string text;
     if (!values.text(node, text)) continue;
     if (std::ranges::find(kGeneratedHeaders, lower_name) == kGeneratedHeaders.end()) {
@@ -128,7 +125,6 @@ void set_email_defaults(const YamlNode& global, AlertValues& values, Integration
 }
 
 void read_email(const YamlNode& from, AlertValues& values, Integration& out) {
-  values.note_new_keys(from, {"auth_identity", "auth_secret", "force_implicit_tls"});
   read_mail_server(from, "", values, out);
   if (!out.url.given()) require_value(from, "smarthost", "write the mail server as host:port");
   if (!out.texts.contains("from")) require_value(from, "from", "write the sender's address");

@@ -33,7 +33,6 @@ void set_pagerduty_defaults(const YamlNode& global, AlertValues& values, Integra
 }
 
 void read_pagerduty(const YamlNode& from, AlertValues& values, Integration& out) {
-  values.note_new_keys(from, {"service_key", "links", "images"});
   values.url(from, "url", out.url);
   if (values.secret(from, "routing_key", out.key)) {
     values.secret_template(from.key("routing_key"), out.key);

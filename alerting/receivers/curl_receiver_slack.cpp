@@ -58,9 +58,6 @@ void set_slack_defaults(const YamlNode& global, AlertValues& values, Integration
 }
 
 void read_slack(const YamlNode& from, AlertValues& values, Integration& out) {
-  values.note_new_keys(
-      from, {"app_token", "app_url", "callback_id", "image_url", "thumb_url", "message_text",
-             "link_names", "short_fields", "fields", "actions", "mrkdwn_in"});
   read_slack_access(from, "", values, out);
   require_secret(from, "api_url", out.url.given());
   values.texts(

@@ -34,18 +34,15 @@ void read_telegram(const YamlNode& from, AlertValues& values, Integration& out) 
   values.url(from, "api_url", out.url);
   values.secret(from, "bot_token", out.key);
   require_secret(from, "bot_token", out.key.given());
-  values.note_new_keys(from, {"chat_id_file"});
   if (!values.path(values.given(from, "chat_id_file"), out.recipient.file)) {
     require_value(from, "chat_id", "write the number of the chat");
   } else if (values.given(from, "chat_id").present()) {
     from.key("chat_id_file").wrong("write either this or chat_id");
   }
   constexpr std::int64_t kIdMax = std::numeric_limits<std::int64_t>::max();
-  constexpr std::int64_t kIdMaxInVersion10 = std::int64_t{1} << 53;
   for (const char* key : {"chat_id", "message_thread_id"}) {
     std::int64_t id = 0;
     if (!values.given(from, key).read_number(id, -kIdMax, kIdMax)) continue;
-    if (std::abs(id) > kIdMaxInVersion10) values.note_new_feature(from.key(key), "the value");
     out.texts[key] = std::to_string(id);
   }
   values.flag(from, "disable_notifications", out.texts);

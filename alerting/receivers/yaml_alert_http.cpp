@@ -95,7 +95,6 @@ void read_authentication(const YamlNode& from, AlertValues& values, Integration&
 }  // namespace
 
 void read_tls_config(const YamlNode& from, AlertValues& values, Transport& out) {
-  values.note_new_keys(from, {"server_name", "min_version", "max_version"});
   values.path(values.given(from, "ca_file"), out.ca_file);
   values.path(values.given(from, "cert_file"), out.certificate_file);
   values.path(values.given(from, "key_file"), out.key_file);
@@ -113,8 +112,6 @@ void read_tls_config(const YamlNode& from, AlertValues& values, Transport& out) 
 }
 
 void read_http_config(const YamlNode& from, AlertValues& values, Integration& out) {
-  values.note_new_keys(from, {"bearer_token", "oauth2", "enable_http2", "proxy_url", "no_proxy",
-                              "proxy_from_environment", "proxy_connect_header", "http_headers"});
   read_authentication(from, values, out);
   read_tls_config(from.key("tls_config"), values, out.transport);
   read_proxy(from, values, out.transport);

@@ -53,9 +53,7 @@ bool read_between(const YamlNode& from, Duration& out, Duration least, Duration 
 }
 
 void read_details(const YamlNode& from, AlertValues& values, Integration& out) {
-  const auto entries = from.entries(kListItemsMax);
-  if (entries.size() > kAlertHeadersMax) values.note_new_feature(from, "so many details");
-  for (const auto& [name, node] : entries) values.text(node, out.details[name]);
+  for (const auto& [name, node] : from.entries(kListItemsMax)) values.text(node, out.details[name]);
 }
 
 void read_list(const YamlNode& from, const char* key, std::initializer_list<const char*> keys,
@@ -75,8 +73,6 @@ void read_key(const YamlNode& from, const std::string& key, AlertValues& values,
 
 void AlertValues::read_attachment(const YamlNode& templates, const YamlNode& attachment) {
   constexpr std::size_t kFilesMax = 256;
-  if (templates.present()) note_new_feature(templates, "the key");
-  if (attachment.present()) note_new_feature(templates, "attached files or relative paths");
   std::string pattern;
   for (const YamlNode& item : templates.items(kFilesMax, "a list of paths")) {
     if (!item.is_blank() && item.read(pattern) && !attachment.present())
@@ -106,27 +102,12 @@ void AlertValues::add_template_files(std::span<const DefaultText> defaults, Inte
   redefined_.apply(defaults, to);
 }
 
-void AlertValues::note_new_feature(const YamlNode& at, std::string_view what) {
-  if (config_.first_new_feature.empty())
-    config_.first_new_feature = std::string(what) + " (" + at.path() + ")";
-}
-
-void AlertValues::note_new_keys(const YamlNode& from, std::initializer_list<const char*> keys) {
-  for (const std::string key : keys) {
-    for (const std::string& spelling : {key, key + "_file"}) {
-      if (from.has(spelling)) note_new_feature(from.key(spelling), "the key");
-    }
-  }
-}
-
 void AlertValues::warn(const YamlNode& at, std::string_view what) {
-  note_new_feature(at, "the value");
   if (reading_.wants_advice) config_.advice.push_back(at.remark(what));
 }
 
 YamlNode AlertValues::given(const YamlNode& from, std::string_view key) {
   const YamlNode node = from.key(key);
-  if (node.is_blank()) note_new_feature(node, "an empty value");
   return node.is_blank() ? node.as_absent() : node;
 }
 
@@ -151,7 +132,6 @@ bool AlertValues::secret_value(const YamlNode& from, Secret& out) {
   from.conceal();
   if (!from.read(out.text)) return from.present();
   if (out.text.ends_with('\n')) {  // a YAML block scalar ends with a newline
-    note_new_feature(from, "a value with a line end");
     out.text = trimmed_text(out.text);
   }
   if (out.text == YamlNode::kConcealed)
@@ -173,7 +153,6 @@ bool AlertValues::secret(const YamlNode& from, const std::string& key, Secret& o
 
 void AlertValues::check_url(const YamlNode& at, std::string& url) {
   for (std::size_t blank = url.find(' '); blank != url.npos; blank = url.find(' ', blank)) {
-    note_new_feature(at, "a URL with a space");
     url.replace(blank, 1, "%20");
   }
   if (!is_http_url(url)) return at.wrong("expected a URL that begins with http:// or https://");
@@ -194,12 +173,10 @@ Status AlertValues::examine(const std::string& text, Format format) const {
 }
 
 bool AlertValues::text(const YamlNode& from, std::string& out, Format format) {
-  if (from.is_blank() && !from.is_text()) note_new_feature(from, "an empty value");
   if ((from.is_blank() && !from.is_text()) || !from.read(out)) return false;
   const Status mustache = check_template(out);
   if (mustache) return true;
   const bool has_tags = out.find("{{") != std::string::npos;
-  note_new_feature(from, has_tags ? "a Go template" : "a long text");
   if (has_tags && !looks_like_go_template(out)) {
     from.wrong(mustache.error().text);
   } else if (const Status good = examine(out, format); !good) {
@@ -221,7 +198,6 @@ void AlertValues::flag(const YamlNode& from, const char* key, Texts& out) {
 
 bool AlertValues::secret_template(const YamlNode& at, const Secret& secret) {
   if (!is_go_template(secret.text)) return false;
-  note_new_feature(at, "a Go template");
   if (!examine(secret.text, Format::Text))
     warn(at, "this template fails, and is then used as it is written");
   return true;

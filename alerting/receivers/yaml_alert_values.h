@@ -1,12 +1,10 @@
 // Reads the kinds of values that receivers have: secrets, paths, URLs and templates.
 //
 // Driver (YAML, templates), for alerting/config/yaml_alerts.h. As in Alertmanager, an empty value
-// counts as absent. AlertingConfig::first_new_feature records a feature that a master older than
-// 0.10 would refuse. An error message never quotes a secret.
+// counts as absent. An error message never quotes a secret.
 #pragma once
 
 #include <functional>
-#include <initializer_list>
 #include <span>
 #include <string>
 #include <string_view>
@@ -37,9 +35,6 @@ class AlertValues {
   // after reading the integration's own templates.
   void add_template_files(std::span<const DefaultText> defaults, Integration& to) const;
 
-  void note_new_feature(const YamlNode& at, std::string_view what);
-  // Records the use of a new feature if `from` has one of `keys`, or its KEY_file variant.
-  void note_new_keys(const YamlNode& from, std::initializer_list<const char*> keys);
   // Warns about a value that Alertmanager accepts, but that is probably a mistake.
   void warn(const YamlNode& at, std::string_view what);
 

@@ -11,7 +11,7 @@
 
 namespace muster {
 
-// These two commands are used only while a master is older than 0.9.
+// These two commands are only in the logs of releases before 0.9.
 struct AlertFiring {
   static constexpr CommandKind kKind{.field = 17, .name = "alert-firing"};
   std::string fingerprint;
@@ -25,19 +25,15 @@ struct AlertResolved {
 };
 
 struct PutAlertingConfig {  // the coordinator parses the text before it proposes this
-  static constexpr CommandKind kKind{.field = 55,
-                                     .name = "put-alert-document",
-                                     .role = Role::Admin,
-                                     .since = kRelease0_9,
-                                     .leaves_plan = true};
+  static constexpr CommandKind kKind{
+      .field = 55, .name = "put-alert-document", .role = Role::Admin, .leaves_plan = true};
   std::string text;
   bool operator==(const PutAlertingConfig&) const = default;
 };
 // Proposed by the coordinator. Only the texts and the start time of each alert in `firing` are
 // used.
 struct ChangeAlerts {
-  static constexpr CommandKind kKind{
-      .field = 56, .name = "change-alerts", .since = kRelease0_9, .leaves_plan = true};
+  static constexpr CommandKind kKind{.field = 56, .name = "change-alerts", .leaves_plan = true};
   AlertSource source = AlertSource::Cluster;
   std::vector<AlertRecord> firing{};
   // Fingerprints of resolved alerts. With AlertSource::Outside, an alert that was renewed is
@@ -50,11 +46,8 @@ struct ChangeAlerts {
 // Alerts from an external sender, such as Prometheus. Each alert starts firing, is renewed, or is
 // resolved if its `ends_at` has passed.
 struct PostAlerts {
-  static constexpr CommandKind kKind{.field = 57,
-                                     .name = "post-alerts",
-                                     .role = Role::Operator,
-                                     .since = kRelease0_9,
-                                     .leaves_plan = true};
+  static constexpr CommandKind kKind{
+      .field = 57, .name = "post-alerts", .role = Role::Operator, .leaves_plan = true};
   std::vector<AlertRecord> alerts;
   bool operator==(const PostAlerts&) const = default;
 };
@@ -65,8 +58,7 @@ enum class NotificationStep {
   Failed,    // an attempt failed; this adds an event, and delivery is retried
 };
 struct RecordNotification {  // updates AlertRecord::notifications
-  static constexpr CommandKind kKind{
-      .field = 58, .name = "note-telling", .since = kRelease0_9, .leaves_plan = true};
+  static constexpr CommandKind kKind{.field = 58, .name = "note-telling", .leaves_plan = true};
   NotificationStep what = NotificationStep::Started;
   std::uint64_t flow = 0;
   std::vector<std::string> fingerprints{};
@@ -77,11 +69,8 @@ struct RecordNotification {  // updates AlertRecord::notifications
   bool operator==(const RecordNotification&) const = default;
 };
 struct AcknowledgeAlert {  // NotFound unless `id` matches a firing alert
-  static constexpr CommandKind kKind{.field = 59,
-                                     .name = "acknowledge-alert",
-                                     .role = Role::Operator,
-                                     .since = kRelease0_9,
-                                     .leaves_plan = true};
+  static constexpr CommandKind kKind{
+      .field = 59, .name = "acknowledge-alert", .role = Role::Operator, .leaves_plan = true};
   std::string id;    // a fingerprint, or a unique prefix of one
   Duration time{0};  // counted from Command::at
   std::string comment{};
@@ -90,8 +79,7 @@ struct AcknowledgeAlert {  // NotFound unless `id` matches a firing alert
 
 // Proposed by the coordinator: moves a recurring silence to its next occurrence.
 struct MoveSilence {
-  static constexpr CommandKind kKind{
-      .field = 104, .name = "move-silence", .since = kRelease0_11, .leaves_plan = true};
+  static constexpr CommandKind kKind{.field = 104, .name = "move-silence", .leaves_plan = true};
   std::string id;
   WallTime starts{};
   WallTime ends{};
@@ -105,8 +93,7 @@ struct FoundOutages {  // the outages of one workload, for OutageLog::merge()
 };
 inline constexpr std::size_t kOutageLogsAtOnceMax = 256;
 struct RecordOutages {  // proposed by the coordinator
-  static constexpr CommandKind kKind{
-      .field = 89, .name = "record-outages", .since = kRelease0_11, .leaves_plan = true};
+  static constexpr CommandKind kKind{.field = 89, .name = "record-outages", .leaves_plan = true};
   std::vector<FoundOutages> found;
   bool operator==(const RecordOutages&) const = default;
 };

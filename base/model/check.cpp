@@ -7,7 +7,6 @@
 
 #include "base/model/check_commands.h"
 #include "base/model/node_action.h"
-#include "base/state_version.h"
 
 namespace muster {
 namespace {
@@ -70,12 +69,6 @@ std::optional<WallTime> deregistration_deadline(const CheckRecord& record) {
     return std::nullopt;
   return std::max(record.since, record.applied_at) +
          std::chrono::ceil<Millis>(std::max(registered->deregister_after, kDeregisterAfterMin));
-}
-
-std::uint32_t read_since(const CheckSpec& spec) {
-  const bool needs_0_11 = spec.retry != Duration{0} || spec.failed_runs ||
-                          !spec.depends_on.empty() || !spec.public_name.empty();
-  return std::max(needs_0_11 ? kRelease0_11 : kRelease0_10, read_since(spec.probe));
 }
 
 bool is_per_node(const CheckSpec& spec) {

@@ -84,8 +84,6 @@ struct CheckSpec {
   return spec.probe.kind == ProbeKind::Heartbeat && !spec.registered;
 }
 [[nodiscard]] CheckSpec registered_check(CheckRegistration registration, ProbeSpec probe);
-// The lowest state version (base/state_version.h) that supports all settings of the check.
-[[nodiscard]] std::uint32_t read_since(const CheckSpec& spec);
 // True if the check has a separate state on each node. Otherwise the nodes vote on one state.
 [[nodiscard]] bool is_per_node(const CheckSpec& spec);
 // The number of nodes that should run the check, or nullopt for all nodes that meet its

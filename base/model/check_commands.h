@@ -13,21 +13,18 @@
 namespace muster {
 
 struct PutCheck {
-  static constexpr CommandKind kKind{
-      .field = 82, .name = "put-check", .role = Role::Operator, .since = kRelease0_10};
+  static constexpr CommandKind kKind{.field = 82, .name = "put-check", .role = Role::Operator};
   CheckSpec spec;
   bool operator==(const PutCheck&) const = default;
 };
 struct DeleteCheck {
-  static constexpr CommandKind kKind{
-      .field = 83, .name = "delete-check", .role = Role::Operator, .since = kRelease0_10};
+  static constexpr CommandKind kKind{.field = 83, .name = "delete-check", .role = Role::Operator};
   std::string name;
   bool operator==(const DeleteCheck&) const = default;
 };
 enum class JobEvent { Succeeded, Started, Failed };
 struct PingCheck {  // also allowed with a ping token for this check
-  static constexpr CommandKind kKind{
-      .field = 84, .name = "ping-check", .role = Role::Operator, .since = kRelease0_10};
+  static constexpr CommandKind kKind{.field = 84, .name = "ping-check", .role = Role::Operator};
   std::string name;
   // These three exist since 0.11.
   JobEvent event = JobEvent::Succeeded;
@@ -48,7 +45,7 @@ struct CheckChange {  // the members have the same meaning as in CheckRecord
   bool operator==(const CheckChange&) const = default;
 };
 struct ChangeChecks {  // proposed by the coordinator
-  static constexpr CommandKind kKind{.field = 85, .name = "change-checks", .since = kRelease0_10};
+  static constexpr CommandKind kKind{.field = 85, .name = "change-checks"};
   std::vector<CheckChange> changes;
   bool operator==(const ChangeChecks&) const = default;
 };
@@ -57,7 +54,7 @@ struct ChangeChecks {  // proposed by the coordinator
 // with DeleteCheck.
 struct RegisterService {
   static constexpr CommandKind kKind{
-      .field = 100, .name = "register-service", .role = Role::Operator, .since = kRelease0_10};
+      .field = 100, .name = "register-service", .role = Role::Operator};
   Registration service;
   std::vector<CheckSpec> checks{};
   bool replace_checks = false;  // delete the service's other checks, except for maintenance
@@ -65,7 +62,7 @@ struct RegisterService {
 };
 struct DeregisterService {  // also deletes the service's checks
   static constexpr CommandKind kKind{
-      .field = 101, .name = "deregister-service", .role = Role::Operator, .since = kRelease0_10};
+      .field = 101, .name = "deregister-service", .role = Role::Operator};
   NodeName node;
   std::string id;
   // Set by the coordinator: the check that has been failing for too long. The command fails with

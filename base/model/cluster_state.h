@@ -58,10 +58,10 @@ struct NodeInfo {  // what an agent says of itself when it registers
   std::string version;
   bool master = false;
   bool takes_workloads = true;
-  bool takes_root_workloads = true;           // those that would run as root there
-  std::uint32_t state_version = kRelease0_1;  // its kStateVersion
-  std::string boot;                           // of this agent process: random, new at every start
-  std::vector<std::string> drivers{};         // besides "process", which every agent has
+  bool takes_root_workloads = true;             // those that would run as root there
+  std::uint32_t state_version = kStateVersion;  // its kStateVersion
+  std::string boot;                             // of this agent process: random, new at every start
+  std::vector<std::string> drivers{};           // besides "process", which every agent has
   // What of WorkloadSpec::limits its kernel keeps: "cpu", "memory", "pids".
   std::vector<std::string> limits{};
   // Who ends its leased copies when its agent cannot: "keeper" or "systemd", and "watchdog".

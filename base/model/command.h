@@ -74,7 +74,7 @@ struct PlaceInstance {  // of an exclusive workload, it has every other copy sto
   bool operator==(const PlaceInstance&) const = default;
 };
 struct KeepSecond {  // ends a SecondTry; one whose second instance is stopped has failed
-  static constexpr CommandKind kKind{.field = 88, .name = "keep-second", .since = kRelease0_11};
+  static constexpr CommandKind kKind{.field = 88, .name = "keep-second"};
   InstanceId instance = 0;
   bool won = false;          // false: the first one has gone for another reason
   bool blames_node = false;  // it is shown that the first one could not run there
@@ -270,7 +270,7 @@ struct PutGossipKeys {  // the whole ring
 // A person or a program was given a certificate; expired ones of others are forgotten.
 struct RecordUserCertificate {
   static constexpr CommandKind kKind{
-      .field = 41, .name = "record-user-certificate", .since = kRelease0_1, .leaves_plan = true};
+      .field = 41, .name = "record-user-certificate", .leaves_plan = true};
   std::string serial;
   std::string name;
   Role role = Role::Viewer;
@@ -282,7 +282,6 @@ struct RevokeUserCertificates {  // either all of `name`, or the one with this s
   static constexpr CommandKind kKind{.field = 42,
                                      .name = "revoke-user-certificates",
                                      .role = Role::Admin,
-                                     .since = kRelease0_1,
                                      .changes_facts = true,
                                      .leaves_plan = true};
   std::string name;
@@ -303,19 +302,18 @@ struct DeleteSilence {
 };
 
 struct ForgetNode {  // a dead one: Conflict while it is alive, or a master
-  static constexpr CommandKind kKind{
-      .field = 43, .name = "forget-node", .role = Role::Admin, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 43, .name = "forget-node", .role = Role::Admin};
   NodeName node;
   bool operator==(const ForgetNode&) const = default;
 };
 struct NodeCutOff {  // or, with `cut_off` false, reached again: NodeRecord::cut_off
-  static constexpr CommandKind kKind{.field = 45, .name = "node-cut-off", .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 45, .name = "node-cut-off"};
   NodeName node;
   bool cut_off = true;
   bool operator==(const NodeCutOff&) const = default;
 };
 struct SetConditions {  // NodeRecord::conditions
-  static constexpr CommandKind kKind{.field = 81, .name = "set-conditions", .since = kRelease0_10};
+  static constexpr CommandKind kKind{.field = 81, .name = "set-conditions"};
   NodeName node;
   NodeConditions conditions;
   std::string downloads{};   // NodeRecord::downloads
@@ -323,21 +321,21 @@ struct SetConditions {  // NodeRecord::conditions
   bool operator==(const SetConditions&) const = default;
 };
 struct NodeShutdownNotice {  // NodeRecord::shutdown_notice
-  static constexpr CommandKind kKind{.field = 46, .name = "node-parting", .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 46, .name = "node-parting"};
   NodeName node;
   ShutdownNotice shutdown_notice;
   bool operator==(const NodeShutdownNotice&) const = default;
 };
 struct RestartWorkload {  // copy by copy, as a change of its spec
   static constexpr CommandKind kKind{
-      .field = 44, .name = "restart-workload", .role = Role::Operator, .since = kRelease0_9};
+      .field = 44, .name = "restart-workload", .role = Role::Operator};
   std::string name;
   bool operator==(const RestartWorkload&) const = default;
 };
 
 // Makes a copy the active one, with a new fencing token, and all others of its workload standbys.
 struct Activate {
-  static constexpr CommandKind kKind{.field = 47, .name = "activate", .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 47, .name = "activate"};
   InstanceId instance = 0;
   std::string reason;
   bool forced = false;                 // by a failure of the one before: a Setback
@@ -345,22 +343,20 @@ struct Activate {
   bool operator==(const Activate&) const = default;
 };
 struct SwitchOver {  // the same for an operator: Conflict unless the copy there is a ready standby
-  static constexpr CommandKind kKind{
-      .field = 48, .name = "switch-over", .role = Role::Operator, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 48, .name = "switch-over", .role = Role::Operator};
   std::string workload;
   NodeName node;
   bool operator==(const SwitchOver&) const = default;
 };
 struct SetPromisers {  // Placement::promisers; Conflict unless the instance still has this token
-  static constexpr CommandKind kKind{.field = 87, .name = "set-promisers", .since = kRelease0_11};
+  static constexpr CommandKind kKind{.field = 87, .name = "set-promisers"};
   InstanceId instance = 0;
   std::uint64_t token = 0;
   BoxedOptional<Promisers> promisers{};
   bool operator==(const SetPromisers&) const = default;
 };
 struct MaintainNode {  // NodeRecord::maintenance
-  static constexpr CommandKind kKind{
-      .field = 49, .name = "maintain-node", .role = Role::Operator, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 49, .name = "maintain-node", .role = Role::Operator};
   NodeName node;
   Maintenance mode = Maintenance::None;
   Duration deadline{0};  // with Draining: from Command::at
@@ -368,27 +364,25 @@ struct MaintainNode {  // NodeRecord::maintenance
 };
 struct ManageWorkload {  // WorkloadRecord::unmanaged
   static constexpr CommandKind kKind{
-      .field = 50, .name = "manage-workload", .role = Role::Operator, .since = kRelease0_9};
+      .field = 50, .name = "manage-workload", .role = Role::Operator};
   std::string name;
   bool managed = true;
   bool operator==(const ManageWorkload&) const = default;
 };
 // By the coordinator. Without nodes it is lifted: enough of them are back.
 struct SetBrake {
-  static constexpr CommandKind kKind{.field = 51, .name = "set-brake", .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 51, .name = "set-brake"};
   std::vector<NodeName> nodes;
   std::string reason;
   bool operator==(const SetBrake&) const = default;
 };
 struct ReleaseBrake {  // Conflict when it is not engaged
-  static constexpr CommandKind kKind{
-      .field = 52, .name = "release-brake", .role = Role::Operator, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 52, .name = "release-brake", .role = Role::Operator};
   std::string comment;
   bool operator==(const ReleaseBrake&) const = default;
 };
 struct Acknowledge {  // forgets the Setbacks of a workload, or of a node
-  static constexpr CommandKind kKind{
-      .field = 53, .name = "acknowledge", .role = Role::Operator, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 53, .name = "acknowledge", .role = Role::Operator};
   std::string workload;  // empty: it is about `node`
   NodeName node;
   bool operator==(const Acknowledge&) const = default;
@@ -396,8 +390,7 @@ struct Acknowledge {  // forgets the Setbacks of a workload, or of a node
 // When the coordinator knew that the events with these sequences were committed: for the record of
 // decisions. It goes with a batch that is proposed anyway.
 struct NoteCommit {
-  static constexpr CommandKind kKind{
-      .field = 54, .name = "note-commit", .since = kRelease0_9, .leaves_plan = true};
+  static constexpr CommandKind kKind{.field = 54, .name = "note-commit", .leaves_plan = true};
   std::uint64_t first = 0;
   std::uint64_t last = 0;
   WallTime at{};
@@ -405,7 +398,7 @@ struct NoteCommit {
 };
 struct ResizeDecisionLog {  // ClusterState::decision_log_size
   static constexpr CommandKind kKind{
-      .field = 86, .name = "resize-decision-log", .since = kRelease0_10, .leaves_plan = true};
+      .field = 86, .name = "resize-decision-log", .leaves_plan = true};
   std::uint32_t bytes = 0;
   bool operator==(const ResizeDecisionLog&) const = default;
 };

@@ -19,7 +19,7 @@ struct CommandKind {
   // The lowest role with which a client may propose the command; nullopt if no client may. CA
   // commands have no role, because CA keys never leave the masters.
   std::optional<Role> role{};
-  std::uint32_t since = kCommandVersion;  // the lowest Command::version that has this command
+  std::uint32_t since = kOldestPeer;  // the lowest Command::version in which it may be written
   bool changes_facts = false;  // the command may change the rpc::Facts that every agent needs
   // The command changes nothing that placements and alert rules depend on, so it causes no new
   // plan. It also skips the dry run of admit_command().

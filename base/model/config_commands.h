@@ -28,8 +28,7 @@ struct PutFile {
 // Creates a new version of a config set, and a new revision of each workload that uses the set.
 // Needs the admin role if is_builtin_set().
 struct PutConfig {
-  static constexpr CommandKind kKind{
-      .field = 60, .name = "put-config", .role = Role::Operator, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 60, .name = "put-config", .role = Role::Operator};
   std::string name;
   std::vector<PutFile> files{};
   std::string comment{};
@@ -47,8 +46,7 @@ struct PutConfig {
   bool operator==(const PutConfig&) const = default;
 };
 struct DeleteConfig {  // Conflict while the config set is in use
-  static constexpr CommandKind kKind{
-      .field = 61, .name = "delete-config", .role = Role::Operator, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 61, .name = "delete-config", .role = Role::Operator};
   std::string name;
   bool operator==(const DeleteConfig&) const = default;
 };
@@ -60,8 +58,7 @@ struct SecretValue {  // the members have the same meaning as in PutSecret
   bool operator==(const SecretValue&) const = default;
 };
 struct PutSecret {
-  static constexpr CommandKind kKind{
-      .field = 62, .name = "put-secret", .role = Role::Operator, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 62, .name = "put-secret", .role = Role::Operator};
   std::string name;
   EncryptedValue value{};    // the coordinator encrypts it
   std::uint64_t equals = 0;  // set by the coordinator: the version with the same value; 0: none
@@ -73,16 +70,14 @@ struct PutSecret {
 // The error for a PutSecret that would be sent unencrypted between machines.
 [[nodiscard]] Error plain_cluster_secret_error();
 struct DeleteSecret {  // Conflict while the secret is in use
-  static constexpr CommandKind kKind{
-      .field = 63, .name = "delete-secret", .role = Role::Operator, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 63, .name = "delete-secret", .role = Role::Operator};
   std::string name;
   bool operator==(const DeleteSecret&) const = default;
 };
 // Stores the same value encrypted with another key. The value is a version of a secret or, if
 // `version` is 0, the private key of the CA whose ID is `name`.
 struct Reencrypt {
-  static constexpr CommandKind kKind{
-      .field = 64, .name = "reseal", .since = kRelease0_9, .leaves_plan = true};
+  static constexpr CommandKind kKind{.field = 64, .name = "reseal", .leaves_plan = true};
   std::string name;
   std::uint64_t version = 0;
   WallTime at{};  // when the version was stored; needed because a deleted name can be reused
@@ -94,14 +89,14 @@ struct Reencrypt {
 // the workload's current revision, it gets that revision's file versions. It may then restart for
 // changed files.
 struct GrantTurn {
-  static constexpr CommandKind kKind{.field = 65, .name = "grant-turn", .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 65, .name = "grant-turn"};
   InstanceId instance = 0;
   bool awaited = true;  // the next instance waits until this instance is ready
   bool operator==(const GrantTurn&) const = default;
 };
 
 struct StepConfig {  // advances ClusterState::rollout, or rolls it back
-  static constexpr CommandKind kKind{.field = 66, .name = "step-config", .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 66, .name = "step-config"};
   std::uint64_t attempt = 0;
   Stage stage = Stage::Canary;
   std::vector<NodeName> nodes{};  // the nodes that this step adds
@@ -110,8 +105,7 @@ struct StepConfig {  // advances ClusterState::rollout, or rolls it back
 };
 enum class ConfigRolloutOrder { Pause, Resume, Promote };
 struct SteerConfig {  // Conflict if no version of kAgentsSet is being rolled out
-  static constexpr CommandKind kKind{
-      .field = 67, .name = "steer-config", .role = Role::Admin, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 67, .name = "steer-config", .role = Role::Admin};
   ConfigRolloutOrder what = ConfigRolloutOrder::Pause;
   bool operator==(const SteerConfig&) const = default;
 };

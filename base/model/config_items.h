@@ -1,6 +1,6 @@
 // The configuration that the coordinator sends to agents, and the agents' replies.
 //
-// Plain values that are sent in frames (base/model/rpc.h) between agents of 0.9 or later.
+// Plain values that are sent in frames (base/model/rpc.h) between agents.
 #pragma once
 
 #include <cstdint>

@@ -244,8 +244,4 @@ bool is_legacy_lost_work(std::string_view what, const std::string& workload) {
   return what.starts_with(workload + " (");
 }
 
-bool is_legacy_precondition_failure(const Error& error, const std::string& set) {
-  return error.text.starts_with("set " + set + " is at version");
-}
-
 }  // namespace muster

@@ -1,21 +1,21 @@
 // The sentences that released versions store or compare, and the only code that parses sentences.
 //
 // Pure. Before 0.10, the masters store each event as a sentence and parse facts out of it. Such
-// events are still in snapshots, and are still created while an older master is in the cluster. No
-// string here or in legacy_texts.cpp may be reworded, because older agents rely on them, and so do
-// the state hashes in the replay test's golden log.
+// events are still in snapshots, and the replay of an old log still creates them. No string here or
+// in legacy_texts.cpp may be reworded, because stored states rely on them, and so do the state
+// hashes in the replay test's golden log.
 #pragma once
 
 #include <span>
 #include <string>
 #include <string_view>
 
-#include "base/error.h"
+#include "base/ids.h"
 #include "base/model/event.h"
 
 namespace muster {
 
-// These texts are part of the protocol, because older agents, masters and clients compare them.
+// These texts are part of the protocol, because agents, masters and clients compare them.
 //
 // InstanceStatus::why of a process that was already running when its agent started.
 inline constexpr std::string_view kAdopted = "adopted";
@@ -33,8 +33,8 @@ inline constexpr std::string_view kAllAlertsTaken = "alerts taken";
 // StepRebalance::why of a rebalance that ends successfully.
 inline constexpr const char* kBalanced = "no move would help";
 
-// The messages as older masters store them. Answers to commands use them too, because the state
-// stores those answers.
+// The messages as releases before 0.10 store them. Answers to commands use them too, because the
+// state stores those answers.
 [[nodiscard]] std::span<const EventMessage> frozen_event_messages();
 [[nodiscard]] std::string legacy_event_text(std::string_view kind, const EventFields& fields);
 
@@ -46,9 +46,5 @@ inline constexpr const char* kBalanced = "no move would help";
 [[nodiscard]] bool is_legacy_failover(std::string_view what);
 [[nodiscard]] bool is_legacy_move_off(std::string_view what, const NodeName& node);
 [[nodiscard]] bool is_legacy_lost_work(std::string_view what, const std::string& workload);
-
-// Whether an older master refused to change this config set because its version was not the
-// expected one.
-[[nodiscard]] bool is_legacy_precondition_failure(const Error& error, const std::string& set);
 
 }  // namespace muster

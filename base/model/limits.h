@@ -16,10 +16,6 @@ inline constexpr std::uint64_t kClusterReplicasMax = 1'000'000;  // all workload
 // Twice the replicas, because lost and stopping instances stay on record beside their replacements.
 inline constexpr std::size_t kPlacementRecordsMax = 2 * kClusterReplicasMax;
 
-// What a master older than 0.10 can load.
-inline constexpr std::size_t kWorkloadsMaxOfOlderMasters = 20'000;
-inline constexpr std::size_t kPlacementsMaxOfOlderMasters = 100'000;
-
 // The specs of all workloads together. Each workload counts with its largest stored revision.
 inline constexpr std::uint64_t kSpecBytesMax = std::uint64_t{128} << 20;
 // The file names in all stored versions of all config sets.

@@ -4,7 +4,6 @@
 // Plain values, included by base/model/cluster_state.h.
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -14,7 +13,6 @@
 
 #include "base/enum_table.h"
 #include "base/ids.h"
-#include "base/state_version.h"
 #include "base/time.h"
 
 namespace muster {
@@ -31,7 +29,6 @@ enum class ConditionKind {
 struct ConditionTraits {
   ConditionKind kind;
   std::string_view name;  // in the API and in metrics
-  std::uint32_t since;    // the lowest state version that supports the kind
   // The node gets new instances only if no other node can take them, and an alert fires.
   bool affects_every_workload;
   // The rollout of a workload that runs on every node skips this node, once the new revision is
@@ -44,34 +41,26 @@ struct ConditionTraits {
 inline constexpr std::array kConditionTraits{
     ConditionTraits{.kind = ConditionKind::StateDirectory,
                     .name = "state-directory",
-                    .since = kRelease0_10,
                     .affects_every_workload = true,
                     .may_fail_starts = true,
                     .blocks_promotion = true},  // a promotion must be stored on disk first
     ConditionTraits{.kind = ConditionKind::Interface,
                     .name = "interface",
-                    .since = kRelease0_10,
                     .affects_every_workload = false,  // see link_condition()
                     .may_fail_starts = false,
                     .blocks_promotion = false},
     ConditionTraits{.kind = ConditionKind::Clock,
                     .name = "clock",
-                    .since = kRelease0_10,
                     .affects_every_workload = true,
                     .may_fail_starts = false,
                     .blocks_promotion = false},
     ConditionTraits{.kind = ConditionKind::Starts,
                     .name = "starts",
-                    .since = kRelease0_10,
                     .affects_every_workload = true,
                     .may_fail_starts = true,
                     .blocks_promotion = false},
 };
 static_assert(has_row_for_each_kind(kConditionTraits));
-static_assert(std::all_of(kConditionTraits.begin(), kConditionTraits.end(),
-                          [](const ConditionTraits& row) { return row.since == kRelease0_10; }),
-              "older masters refuse a newer condition: leave it out of heartbeats and of "
-              "SetConditions until they can read it");
 
 [[nodiscard]] constexpr const ConditionTraits& traits_of(ConditionKind kind) {
   return kConditionTraits.at(static_cast<std::size_t>(kind));

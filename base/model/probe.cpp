@@ -7,7 +7,6 @@
 #include "base/enum_table.h"
 #include "base/hosts.h"
 #include "base/ids.h"
-#include "base/state_version.h"
 
 namespace muster {
 namespace {
@@ -34,38 +33,19 @@ std::string file_target(const ProbeSpec& probe) { return options_of(probe).file;
 std::string no_target(const ProbeSpec& /*probe*/) { return ""; }
 
 constexpr auto kProbeTraits = std::to_array<ProbeTraits>({
-    {ProbeKind::Http, "http", "httpGet", 1, ProbeSubject::Port, url_of},
-    {ProbeKind::Tcp, "tcp", "tcpSocket", 1, ProbeSubject::Port, socket_target},
-    {ProbeKind::Exec, "exec", "exec", 1, ProbeSubject::Node, program_target},
-    {ProbeKind::Grpc, "grpc", "grpc", kRelease0_9, ProbeSubject::Port, address_target},
-    {ProbeKind::Tls, "tls", "tls", kRelease0_10, ProbeSubject::Port, address_target},
-    {ProbeKind::Icmp, "icmp", "icmp", kRelease0_10, ProbeSubject::Host, host_target},
-    {ProbeKind::Dns, "dns", "dns", kRelease0_10, ProbeSubject::Host, query_target},
-    {ProbeKind::Unit, "unit", "unit", kRelease0_10, ProbeSubject::Node, unit_target},
-    {ProbeKind::Process, "process", "process", kRelease0_10, ProbeSubject::Node, process_target},
-    {ProbeKind::File, "file", "file", kRelease0_10, ProbeSubject::Node, file_target},
-    {ProbeKind::Heartbeat, "heartbeat", "heartbeat", kRelease0_10, ProbeSubject::Pings, no_target},
+    {ProbeKind::Http, "http", "httpGet", ProbeSubject::Port, url_of},
+    {ProbeKind::Tcp, "tcp", "tcpSocket", ProbeSubject::Port, socket_target},
+    {ProbeKind::Exec, "exec", "exec", ProbeSubject::Node, program_target},
+    {ProbeKind::Grpc, "grpc", "grpc", ProbeSubject::Port, address_target},
+    {ProbeKind::Tls, "tls", "tls", ProbeSubject::Port, address_target},
+    {ProbeKind::Icmp, "icmp", "icmp", ProbeSubject::Host, host_target},
+    {ProbeKind::Dns, "dns", "dns", ProbeSubject::Host, query_target},
+    {ProbeKind::Unit, "unit", "unit", ProbeSubject::Node, unit_target},
+    {ProbeKind::Process, "process", "process", ProbeSubject::Node, process_target},
+    {ProbeKind::File, "file", "file", ProbeSubject::Node, file_target},
+    {ProbeKind::Heartbeat, "heartbeat", "heartbeat", ProbeSubject::Pings, no_target},
 });
 static_assert(has_row_for_each_kind(kProbeTraits));
-
-bool has_underscore_or_final_dot(const std::string& host) {
-  return host.find('_') != std::string::npos || host.ends_with('.');
-}
-
-std::uint32_t probe_settings_since(const ProbeSpec& probe) {
-  const ProbeOptions& options = options_of(probe);
-  const std::string proxy_without_port = options.proxy.substr(0, options.proxy.rfind(':'));
-  if (has_underscore_or_final_dot(probe.host) || has_underscore_or_final_dot(options.server_name) ||
-      has_underscore_or_final_dot(proxy_without_port))
-    return kRelease0_12;
-  if (!options.json_assertions.empty() || !options.header_assertions.empty() ||
-      !options.client_certificate.empty() || !options.proxy.empty() ||
-      !options.proxy_secret.empty() || !options.ip_family.empty() || !options.schedule.empty()) {
-    return kRelease0_11;
-  }
-  if (probe.options || (probe.kind == ProbeKind::Grpc && !probe.host.empty())) return kRelease0_10;
-  return probe.termination_grace != Duration{0} || is_ipv6(probe.host) ? kRelease0_9 : 1;
-}
 
 // Returns 0 if the text is not an HTTP status code.
 int status_code(std::string_view text) {
@@ -97,10 +77,6 @@ std::set<std::string> secrets_of(const ProbeSpec& probe) {
   }
   for (const auto& [header, secret] : options.secret_headers) names.insert(secret);
   return names;
-}
-
-std::uint32_t read_since(const ProbeSpec& probe) {
-  return std::max(traits_of(probe.kind).since, probe_settings_since(probe));
 }
 
 bool reads_body(const ProbeOptions& options) {

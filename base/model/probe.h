@@ -36,7 +36,6 @@ struct ProbeTraits {
   ProbeKind kind;
   std::string_view name;  // "http", "tcp", "exec", ...
   std::string_view key;   // in YAML: "httpGet", "tcpSocket", "exec", ...
-  std::uint32_t since;    // the lowest state version that supports the kind
   ProbeSubject subject;
   std::string (*target)(const ProbeSpec&);  // see target_of()
 };
@@ -125,8 +124,6 @@ struct ProbeSpec {
 
 [[nodiscard]] const ProbeOptions& options_of(const ProbeSpec& probe);
 [[nodiscard]] std::set<std::string> secrets_of(const ProbeSpec& probe);
-// The lowest state version (base/state_version.h) that supports the probe's kind and settings.
-[[nodiscard]] std::uint32_t read_since(const ProbeSpec& probe);
 // Whether the probe examines the body of an HTTP response.
 [[nodiscard]] bool reads_body(const ProbeOptions& options);
 // The longest time that a startup probe allows a program, over all of the probe's runs.

@@ -44,7 +44,7 @@ struct PruneLabel {
 // line for each document, and one for each pruned object.
 struct ApplyManifest {
   static constexpr CommandKind kKind{
-      .field = 102, .name = "apply-manifest", .role = Role::Operator, .since = kRelease0_11};
+      .field = 102, .name = "apply-manifest", .role = Role::Operator};
   std::vector<PutWorkload> workloads{};
   std::vector<RegisterService> services{};
   std::vector<PutCheck> checks{};
@@ -72,7 +72,7 @@ struct ApplyManifest {
 // rolled out.
 
 struct NoteHealthy {  // sets RolloutHealth::Healthy
-  static constexpr CommandKind kKind{.field = 68, .name = "note-healthy", .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 68, .name = "note-healthy"};
   std::string workload;
   std::uint64_t revision = 0;
   InstanceId instance = 0;
@@ -88,7 +88,7 @@ enum class RolloutStep {
   Extend     // restarts the deadline during a planned wait; since 0.12
 };
 struct StepRollout {
-  static constexpr CommandKind kKind{.field = 69, .name = "step-rollout", .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 69, .name = "step-rollout"};
   std::string workload;
   std::uint64_t revision = 0;
   RolloutStep step = RolloutStep::Promote;
@@ -98,8 +98,7 @@ struct StepRollout {
 };
 enum class RolloutOrder { Pause, Resume, Promote, Revert };
 struct SteerRollout {
-  static constexpr CommandKind kKind{
-      .field = 70, .name = "steer-rollout", .role = Role::Operator, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 70, .name = "steer-rollout", .role = Role::Operator};
   std::string workload;
   RolloutOrder order = RolloutOrder::Pause;
   std::uint64_t revision = 0;  // the target of Revert; 0: the last fully healthy revision
@@ -108,14 +107,13 @@ struct SteerRollout {
 };
 
 struct ScaleWorkload {
-  static constexpr CommandKind kKind{
-      .field = 71, .name = "scale-workload", .role = Role::Operator, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 71, .name = "scale-workload", .role = Role::Operator};
   std::string workload;
   std::optional<std::uint32_t> replicas{};  // nullopt: the autoscaler decides
   bool operator==(const ScaleWorkload&) const = default;
 };
 struct Autoscale {  // Conflict unless the workload has `from` instances and the count is not pinned
-  static constexpr CommandKind kKind{.field = 72, .name = "autoscale", .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 72, .name = "autoscale"};
   std::string workload;
   std::uint32_t from = 0;
   std::uint32_t to = 0;
@@ -129,7 +127,7 @@ struct Autoscale {  // Conflict unless the workload has `from` instances and the
 // than JobRecord::last. Only the coordinator computes the times, because masters may have different
 // tzdata.
 struct KeepSchedule {
-  static constexpr CommandKind kKind{.field = 73, .name = "keep-schedule", .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 73, .name = "keep-schedule"};
   std::string workload;
   std::uint64_t revision = 0;
   WallTime until{};          // the new JobRecord::last
@@ -156,7 +154,7 @@ struct TaskResult {
   bool operator==(const TaskResult&) const = default;
 };
 struct AdvanceRun {  // records task results; the run ends with its last task
-  static constexpr CommandKind kKind{.field = 74, .name = "advance-run", .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 74, .name = "advance-run"};
   std::string workload;
   std::uint64_t run = 0;
   std::vector<TaskResult> results{};
@@ -166,8 +164,7 @@ struct AdvanceRun {  // records task results; the run ends with its last task
 };
 enum class JobOrder { Start, Suspend, Resume };
 struct SteerJob {
-  static constexpr CommandKind kKind{
-      .field = 75, .name = "steer-job", .role = Role::Operator, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 75, .name = "steer-job", .role = Role::Operator};
   std::string workload;
   JobOrder order = JobOrder::Start;
   bool operator==(const SteerJob&) const = default;
@@ -178,8 +175,7 @@ struct SteerJob {
 inline constexpr std::size_t kMarksMax = 64;  // per node, for admin-set labels and for taints
 
 struct MarkNode {
-  static constexpr CommandKind kKind{
-      .field = 76, .name = "mark-node", .role = Role::Admin, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 76, .name = "mark-node", .role = Role::Admin};
   NodeName node;
   std::map<std::string, std::string> labels{};  // see NodeMarks::labels
   std::vector<Taint> taints{};         // each replaces the taint with the same key and effect
@@ -187,21 +183,19 @@ struct MarkNode {
   bool operator==(const MarkNode&) const = default;
 };
 struct RetireNode {  // drains the node
-  static constexpr CommandKind kKind{
-      .field = 77, .name = "retire-node", .role = Role::Admin, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 77, .name = "retire-node", .role = Role::Admin};
   NodeName node;
   NodeName successor{};  // also gets the node's labels and taints; empty: the node is removed
   Duration deadline{0};  // as in MaintainNode
   bool operator==(const RetireNode&) const = default;
 };
 struct Rebalance {
-  static constexpr CommandKind kKind{
-      .field = 78, .name = "rebalance", .role = Role::Admin, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 78, .name = "rebalance", .role = Role::Admin};
   bool stop = false;
   bool operator==(const Rebalance&) const = default;
 };
 struct StepRebalance {
-  static constexpr CommandKind kKind{.field = 79, .name = "step-rebalance", .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 79, .name = "step-rebalance"};
   InstanceId instance = 0;  // the instance that moves next; 0: the rebalance ends
   NodeName to{};
   std::string why{};
@@ -209,8 +203,7 @@ struct StepRebalance {
   bool operator==(const StepRebalance&) const = default;
 };
 struct KeepMasters {
-  static constexpr CommandKind kKind{
-      .field = 80, .name = "keep-masters", .role = Role::Admin, .since = kRelease0_9};
+  static constexpr CommandKind kKind{.field = 80, .name = "keep-masters", .role = Role::Admin};
   MastersKept kept{};
   bool operator==(const KeepMasters&) const = default;
 };

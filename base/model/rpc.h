@@ -72,7 +72,7 @@ struct HelloReply {
   bool blank =
       false;  // to a master: the answering one has no word of any cluster in its log either
   // The newest commands that the answering one reads: others would make it cut the stream.
-  std::uint32_t state_version = kRelease0_1;
+  std::uint32_t state_version = kStateVersion;
   bool operator==(const HelloReply&) const = default;
 };
 // When an agent last had a sign of life of a node. Outages without a quorum are dated by it.
@@ -132,7 +132,7 @@ struct LeaseAnswer {
   bool operator==(const LeaseAnswer&) const = default;
 };
 // Before a working instance is stopped for a successor, the successor's node prepares its start.
-// Coordinator to agents of 0.10: always all that are wanted of the node.
+// Coordinator to agents: always all that are wanted of the node.
 struct Preflight {
   std::uint64_t revision = 0;
   WorkloadSpec spec;
@@ -167,7 +167,7 @@ struct Heartbeat {
   std::int64_t sent_at_ns = 0;  // CLOCK_BOOTTIME of the agent; it counts its lease from here
   std::uint64_t applied = 0;    // of a master: what its state has come to
   bool disk_failing = false;    // of a master: its log cannot be written
-  WallTime clock{};             // of the agent's machine; WallTime{}: an older agent
+  WallTime clock{};             // of the agent's machine
   std::vector<LeaseRequest> leases{};
   NodeHealth health{};
   std::uint32_t slack_ms = 0;  // the next one may come so much later than usual
@@ -178,7 +178,7 @@ struct HeartbeatAck {
   std::int64_t sent_at_ns = 0;  // the heartbeat's own
   std::uint64_t epoch = 0;      // the coordinator's term
   std::uint32_t lease_ms = 0;   // granted, counted from sent_at_ns; 0: nothing is granted
-  WallTime clock{};             // of the coordinator's machine; WallTime{}: an older one
+  WallTime clock{};             // of the coordinator's machine
   // Only in further answers to a heartbeat that asked, when a quorum has confirmed the coordinator.
   std::vector<LeaseAnswer> leases{};
   // These two are 0 in a small cluster, and for masters and nodes that need leases.
@@ -210,7 +210,7 @@ struct Assignment {
   std::uint32_t turn = 0;  // Placement::turn; as an agent stores it: FilesStatus::turn
   // Only as an agent stores it: the digest of the files that its process has seen; 0: not known.
   std::uint64_t files_seen = 0;
-  // Only in Assignments, to agents of 0.10: `spec` has only what differs from the spec of
+  // Only in Assignments, to agents: `spec` has only what differs from the spec of
   // this earlier item (failover/placement/assignment_list.h). 0: `spec` is complete.
   InstanceId spec_of = 0;
   // For failsafe mode; since 0.10.
@@ -250,7 +250,7 @@ struct Assignments {  // the whole list of the node, unless `partial`
   // These two: since 0.10.
   std::vector<Prefetch> prefetches{};  // the same for artifacts, and for images with a secret
   Pins download_secrets{};  // of `items` and `prefetches`; the node is supplied with them
-  // To agents of 0.10, after a whole list on the same stream: `items` has only what is
+  // To agents, after a whole list on the same stream: `items` has only what is
   // new or has changed. The other lists above are always complete.
   bool partial = false;
   std::vector<RemovedAssignment> removed{};
@@ -323,7 +323,7 @@ struct Facts {
   std::vector<ApiToken> tokens;
   std::uint64_t keys_revision = 0;        // of gossip_keys
   std::vector<GossipSecret> gossip_keys;  // the first one seals; empty: gossip is not driven
-  std::vector<ApiToken> ping_tokens{};    // apart: an older agent would take them for viewers
+  std::vector<ApiToken> ping_tokens{};    // which are no viewers
   bool operator==(const Facts&) const = default;
 };
 struct FactsInstalled {  // agent to coordinator: they are durable and in use
@@ -371,12 +371,12 @@ struct CertifyUser {
   std::string authorization;  // as in Write
   bool operator==(const CertifyUser&) const = default;
 };
-// Coordinator to agents of 0.9: after each registration, and when it changes.
+// Coordinator to agents: after each registration, and when it changes.
 struct AlertRules {
   std::string text;  // alerting::AlertingConfig::for_nodes
   bool operator==(const AlertRules&) const = default;
 };
-// Agent to a coordinator of 0.9: all that fires there, as soon as that is known after a
+// Agent to a coordinator: all that fires there, as soon as that is known after a
 // registration; then what changes. Of each alert its texts and its start count.
 struct NodeAlerts {
   bool whole = false;
@@ -390,14 +390,14 @@ struct IdleRule {  // a rule of the alerting configuration that has nothing to e
   std::uint32_t stage = 0;  // alerting::IdleReason::Stage; 0: the agent is older
   bool operator==(const IdleRule&) const = default;
 };
-// Agent to a coordinator of 0.10, if there are rules: after a registration, and when it
+// Agent to a coordinator, if there are rules: after a registration, and when it
 // changes.
 struct IdleRules {
   std::uint64_t rules = 0;  // fnv1a64() of AlertRules::text; 0: there are none
   std::vector<IdleRule> items{};
   bool operator==(const IdleRules&) const = default;
 };
-struct Dismissal {  // coordinator to agents of 0.9: it is removed, and is to leave
+struct Dismissal {  // coordinator to agents: it is removed, and is to leave
   std::string why;
   bool operator==(const Dismissal&) const = default;
 };
@@ -408,7 +408,7 @@ struct WitnessTarget {
   bool operator==(const WitnessTarget&) const = default;
 };
 inline constexpr std::size_t kWitnessTargetsMax = 32;
-// Coordinator to agents of 0.10: ping these nodes once. One WitnessReport answers it;
+// Coordinator to agents: ping these nodes once. One WitnessReport answers it;
 // at once if there are no targets.
 struct WitnessRequest {
   std::uint64_t id = 0;
@@ -428,7 +428,7 @@ struct AddressHolder {
   bool has_moved = false;  // another node is known to have had it until then
   bool operator==(const AddressHolder&) const = default;
 };
-// Coordinator to agents of 0.11: all after a registration, then those that move.
+// Coordinator to agents: all after a registration, then those that move.
 struct AddressHolders {
   std::vector<AddressHolder> items{};
   bool operator==(const AddressHolders&) const = default;

@@ -191,7 +191,7 @@ struct GoneEndpoint {
   EndpointId id = 0;
   bool operator==(const GoneEndpoint&) const = default;
 };
-// Sent by the coordinator to agents of 0.9 or later: one update when the agent registers, then the
+// Sent by the coordinator to agents: one update when the agent registers, then the
 // changes.
 struct ServiceUpdate {
   bool whole = false;  // the list is complete, so anything not in it has been removed

@@ -17,11 +17,8 @@ enum class KeyVerb { Set, Acquire, Release, Delete };
 // match, or if the lock is not available or not held. Acquire fails with NotFound if the session
 // does not exist.
 struct ChangeKey {
-  static constexpr CommandKind kKind{.field = 90,
-                                     .name = "change-key",
-                                     .role = Role::Operator,
-                                     .since = kRelease0_10,
-                                     .leaves_plan = true};
+  static constexpr CommandKind kKind{
+      .field = 90, .name = "change-key", .role = Role::Operator, .leaves_plan = true};
   KeyVerb verb = KeyVerb::Set;
   std::string key;
   Blob value;  // never null
@@ -66,41 +63,29 @@ inline constexpr std::size_t kKeyOperationsMax = 128;
 // "Results" list in JSON. With Error::precondition_failed, the error text is Consul's "Errors"
 // list.
 struct KeyTransaction {
-  static constexpr CommandKind kKind{.field = 103,
-                                     .name = "key-transaction",
-                                     .role = Role::Operator,
-                                     .since = kRelease0_11,
-                                     .leaves_plan = true};
+  static constexpr CommandKind kKind{
+      .field = 103, .name = "key-transaction", .role = Role::Operator, .leaves_plan = true};
   std::vector<KeyOperation> operations{};
   bool operator==(const KeyTransaction&) const = default;
 };
 
 struct CreateSession {
-  static constexpr CommandKind kKind{.field = 91,
-                                     .name = "create-session",
-                                     .role = Role::Operator,
-                                     .since = kRelease0_10,
-                                     .leaves_plan = true};
+  static constexpr CommandKind kKind{
+      .field = 91, .name = "create-session", .role = Role::Operator, .leaves_plan = true};
   std::string id;  // a UUID
   SessionSpec spec;
   bool operator==(const CreateSession&) const = default;
 };
 // A renewal goes through the log, so that a deposed coordinator cannot acknowledge it.
 struct RenewSession {
-  static constexpr CommandKind kKind{.field = 92,
-                                     .name = "renew-session",
-                                     .role = Role::Operator,
-                                     .since = kRelease0_10,
-                                     .leaves_plan = true};
+  static constexpr CommandKind kKind{
+      .field = 92, .name = "renew-session", .role = Role::Operator, .leaves_plan = true};
   std::string id;
   bool operator==(const RenewSession&) const = default;
 };
 struct DestroySession {
-  static constexpr CommandKind kKind{.field = 93,
-                                     .name = "destroy-session",
-                                     .role = Role::Operator,
-                                     .since = kRelease0_10,
-                                     .leaves_plan = true};
+  static constexpr CommandKind kKind{
+      .field = 93, .name = "destroy-session", .role = Role::Operator, .leaves_plan = true};
   std::string id;
   bool operator==(const DestroySession&) const = default;
 };
@@ -120,8 +105,7 @@ struct LockDelayExpiry {
 // Proposed by the coordinator (failover/leases/session_timers.h). Entries that no longer match the
 // state are ignored.
 struct ExpireSessions {
-  static constexpr CommandKind kKind{
-      .field = 94, .name = "expire-sessions", .since = kRelease0_10, .leaves_plan = true};
+  static constexpr CommandKind kKind{.field = 94, .name = "expire-sessions", .leaves_plan = true};
   std::vector<SessionExpiry> sessions{};
   std::vector<LockDelayExpiry> lock_delays{};
   bool operator==(const ExpireSessions&) const = default;

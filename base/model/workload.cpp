@@ -13,45 +13,11 @@
 namespace muster {
 namespace {
 
-std::uint32_t probes_since(const WorkloadSpec& spec) {
-  std::uint32_t since = 1;
-  for (const BoxedOptional<ProbeSpec>* probe : {&spec.startup, &spec.liveness, &spec.readiness}) {
-    if (*probe) since = std::max(since, read_since(**probe));
-  }
-  return since;
-}
-
-bool needs_checks_version(const WorkloadSpec& spec) {
-  return spec.driver == kNoDriver ||
-         std::any_of(spec.external.begin(), spec.external.end(),
-                     [](const Address& endpoint) { return !parse_ip(endpoint.host); });
-}
-
 bool mentions(const WorkloadSpec& spec, std::string_view text) {
   const auto has_it = [&](const std::string& one) { return one.find(text) != one.npos; };
   const auto value_has_it = [&](const auto& variable) { return has_it(variable.second); };
   return std::ranges::any_of(spec.command, has_it) || std::ranges::any_of(spec.env, value_has_it) ||
          std::ranges::any_of(spec.template_env, value_has_it);
-}
-
-bool needs_traffic_version(const WorkloadSpec& spec) {
-  const auto reads_traffic = [](const auto& one) {
-    return one.measure.kind == MeasureKind::Traffic;
-  };
-  const UpdateSpec& update = update_of(spec);
-  return update.error_threshold != Threshold{} ||
-         std::ranges::any_of(update.gates, reads_traffic) ||
-         (spec.scale && std::ranges::any_of(spec.scale->metrics, reads_traffic)) ||
-         (spec.service && (spec.service->outlier_threshold != Threshold{} ||
-                           spec.service->loss_threshold != Threshold{}));
-}
-
-bool needs_sites_version(const WorkloadSpec& spec) {
-  const auto is_directory = [](const auto& file) { return !file.second.directory().empty(); };
-  return !spec.named_ports.empty() || !spec.validate_files.empty() || routers_since(spec) != 0 ||
-         (spec.service && spec.service->publish_not_ready) ||
-         std::ranges::any_of(spec.files, is_directory) || mentions(spec, "$(MUSTER_PORT)") ||
-         mentions(spec, "MUSTER_INDEX");
 }
 
 }  // namespace
@@ -109,18 +75,6 @@ bool is_replaced_at_home(const WorkloadSpec& spec) {
 
 bool uses_index(const WorkloadSpec& spec) {
   return (spec.service && spec.service->publish_not_ready) || mentions(spec, "MUSTER_INDEX");
-}
-
-std::uint32_t routers_since(const WorkloadSpec& spec) {
-  if (!spec.service) return 0;
-  const ServiceSpec& service = *spec.service;
-  bool has_settings = service.tls || service.sticky != Sticky::None || service.listen != 0;
-  for (const HttpRoute& route : service.routes) {
-    if (route.options.protocol != RouteProtocol::OfService || !route.options.certificate.empty())
-      return kRelease0_11;
-    has_settings = has_settings || route.options != RouteOptions{};
-  }
-  return has_settings ? kRelease0_10 : 0;
 }
 
 std::set<std::string> env_secrets_of(const WorkloadSpec& spec) {
@@ -290,46 +244,6 @@ std::string_view service_of(const WorkloadSpec& spec) {
 std::uint16_t service_port(const WorkloadSpec& spec) {
   const bool own = spec.port != 0 || spec.auto_port || spec.external.empty();
   return own ? spec.port : spec.external.front().port;
-}
-
-std::uint32_t read_since(const WorkloadSpec& spec) {
-  const auto& [name, replicas, on_every_node, driver, command, env, user, working_dir, port,
-               resources, labels, constraints, restart, startup, liveness, readiness, stop_grace,
-               limits, post_start, pre_stop, unit, dynamic_user, delegate, image, ports, volumes,
-               prefetch, exclusive, lease, floating_address, group, on_return, priority, strategy,
-               affinity, anti_affinity, host_volumes, after, service, auto_port, external, uses,
-               files, secret_env, on_file_change, update, scale, job, tolerations, max_pause,
-               never_pauses, more_addresses, without_quorum, on_acquire, on_release, artifacts,
-               image_pull_secret, named_ports, validate_files, stop_signal, kill_mode, template_env,
-               public_name, await_release] = spec;
-  const auto& [when, initial, cap, attempts, interval, moves, immediate, elsewhere] = restart;
-  if (await_release == true) return kRelease0_12;
-  const std::uint32_t probes = probes_since(spec);
-  // Only `immediate: true` needs 0.11. An older agent never restarts an instance immediately, so it
-  // already behaves as `false` demands.
-  if (!stop_signal.empty() || kill_mode != KillMode::ControlGroup || !template_env.empty() ||
-      routers_since(spec) == kRelease0_11 || !public_name.empty() || immediate == Switch::On ||
-      elsewhere == false || needs_traffic_version(spec)) {
-    return std::max(kRelease0_11, probes);
-  }
-  if ((service && !service->tags.empty()) || needs_sites_version(spec) || !artifacts.empty() ||
-      !image_pull_secret.empty() || needs_checks_version(spec) || max_pause != Duration{0} ||
-      never_pauses || !more_addresses.empty() || without_quorum != WithoutQuorum::Stay ||
-      !on_acquire.empty() || !on_release.empty()) {
-    return std::max(kRelease0_10, probes);
-  }
-  if (update || scale || job || !tolerations.empty() || is_configured(spec) ||
-      on_file_change != OnFileChange{} || service || auto_port || !external.empty() ||
-      !uses.empty() || exclusive || lease != Duration{0} || floating_address || group ||
-      on_return.value_or(OnReturn::KeepReplacement) != OnReturn::KeepReplacement || priority != 0 ||
-      strategy != Strategy::Spread || !affinity.empty() || !anti_affinity.empty() ||
-      !host_volumes.empty() || !after.empty() || driver != "process" || attempts != 0 ||
-      interval != Duration{0} || moves != 0 || startup || limits != Limits{} ||
-      !post_start.empty() || !pre_stop.empty() || !unit.empty() || dynamic_user || delegate ||
-      !image.empty() || !ports.empty() || !volumes.empty() || prefetch) {
-    return std::max(kRelease0_9, probes);
-  }
-  return probes;
 }
 
 }  // namespace muster

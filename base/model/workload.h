@@ -342,11 +342,5 @@ inline constexpr std::uint16_t kAutoPortLast = 31999;
 [[nodiscard]] bool is_replaced_at_home(const WorkloadSpec& spec);
 // Its program relies on MUSTER_INDEX, so the indexes are kept without gaps.
 [[nodiscard]] bool uses_index(const WorkloadSpec& spec);
-// The least kStateVersion of a load balancer that serves it correctly. An older one would ignore
-// settings, and serve what it should not. 0: any.
-[[nodiscard]] std::uint32_t routers_since(const WorkloadSpec& spec);
-
-// The least kStateVersion (base/state_version.h) of an agent that reads all of it.
-[[nodiscard]] std::uint32_t read_since(const WorkloadSpec& spec);
 
 }  // namespace muster

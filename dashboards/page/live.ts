@@ -2,7 +2,7 @@
 //
 // The stream is read with fetch, because EventSource cannot send a token. A hidden tab closes its stream, because a
 // browser allows only six connections per host across all tabs.
-import { errorText, ApiError, parseApiError, send, requireSignIn, signInReason } from "./api";
+import { errorText, parseApiError, send, requireSignIn, signInReason } from "./api";
 import { agent, Changes, rows, takeRows } from "./rows";
 import { Signal } from "./signal";
 
@@ -129,7 +129,7 @@ async function stayConnected(stop: AbortSignal): Promise<void> {
         continue;
       }
     } catch (error) {
-      why = error instanceof ApiError && error.status === 404 ? "this agent is too old for the web UI" : errorText(error);
+      why = errorText(error);
     }
     if (!wanted()) return;
     connectionProblem.value = `No connection: ${why}. Retrying.`;

@@ -79,9 +79,7 @@ void Sampling::ask(const ClusterState& state, const WorkloadRecord& record, cons
       continue;
     }
     const auto node = state.nodes.find(placement->node);
-    if (node == state.nodes.end() || node->second.cut_off ||
-        node->second.info.state_version < kRelease0_9)
-      continue;
+    if (node == state.nodes.end() || node->second.cut_off) continue;
     const Measure asked = ReadingTable::asked_of(*placement, measure);
     wanted_[placement->node].asks.push_back(
         {placement->instance, asked, placement->resources,

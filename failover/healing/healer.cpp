@@ -40,10 +40,6 @@ WallTime trouble_began(const CowMap<InstanceId, SecondTry>& tries, const Placeme
 
 }  // namespace
 
-bool Healer::is_enabled() const {
-  return std::min(draft_.state().version, draft_.context().version) >= kRelease0_11;
-}
-
 const Placement* Healer::find(InstanceId instance) const {
   const Placements& all = draft_.occupancy().instances_of(record_.spec.name);
   const auto found = std::ranges::find(all, instance, &Placement::instance);
@@ -90,7 +86,6 @@ bool Healer::is_late(const Placement& placement, WallTime not_before, Duration a
 // --- existing second instances ---
 
 void Healer::settle(bool spares_standbys) {
-  if (!is_enabled()) return;
   const auto is_open = [](const Placement& placement) {
     return placement.is_second && placement.wanted == Wanted::Run;
   };
@@ -330,7 +325,7 @@ bool Healer::place_second(const Placement& first) {
 }
 
 void Healer::place_seconds() {
-  if (!is_enabled() || !draft_.context().heals || !may_heal(record_.spec)) return;
+  if (!draft_.context().heals || !may_heal(record_.spec)) return;
   const std::vector<InstanceId> candidates =
       instances_that(draft_.occupancy().instances_of(record_.spec.name),
                      [&](const Placement& placement) { return is_candidate(placement); });

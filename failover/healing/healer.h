@@ -30,7 +30,6 @@ class Healer {
   void place_seconds();  // call after the other planners
 
  private:
-  [[nodiscard]] bool is_enabled() const;
   [[nodiscard]] const Placement* find(InstanceId instance) const;  // null if it is gone
   [[nodiscard]] bool stays(const Placement& placement) const;
   [[nodiscard]] bool serves(const Placement& placement);

@@ -60,8 +60,7 @@ void JobPlanner::run_job(const WorkloadRecord& record) {
       continue;
     }
     // Such a run finishes its attempts, but gets no more: they would have the new revision.
-    const bool yields =
-        draft_.state().version >= kRelease0_12 && job.is_followed(run, *record.spec.job);
+    const bool yields = job.is_followed(run, *record.spec.job);
     if (yields) awaited = &run;
     if (advance(record, run, attempts[run.number])) continue;
     if (!yields) {
@@ -106,9 +105,7 @@ bool JobPlanner::may_finish(const WorkloadRecord& record, const JobRun& run,
 
 bool JobPlanner::has_another_node(const WorkloadRecord& record, const RunTask& task,
                                   const Placement& attempt) const {
-  if (!task.node.empty() || task.failed_on.size() >= kFailedOnMax ||
-      draft_.context().version < kRelease0_10)
-    return false;
+  if (!task.node.empty() || task.failed_on.size() >= kFailedOnMax) return false;
   const Choice other = draft_.occupancy().choose(record.spec, task.failed_on, attempt.node);
   return !other.node.empty() && !other.last_resort;
 }
@@ -234,8 +231,7 @@ bool JobPlanner::advance(const WorkloadRecord& record, const JobRun& run,
       command.failure = "it has not ended within its timeout of " + duration_text(timeout);
   }
   const bool unstarted = !run.placed && run.attempts == 0 && attempts.empty() &&
-                         command.results.empty() && !run.tasks.empty() &&
-                         draft_.context().version >= kRelease0_10;
+                         command.results.empty() && !run.tasks.empty();
   if (unstarted && command.failure.empty()) {
     command.failure = why_too_late(record, run);
     command.missed = !command.failure.empty();
@@ -267,7 +263,7 @@ void JobPlanner::attempt(const WorkloadRecord& record, const JobRun& run,
                        .rounded_down(run.tasks.size() + run.succeeded + run.failed));
   // A task that waits for a node must not hold up the next run.
   const auto gives_way = [&](const RunTask& task, const std::string& why) {
-    if (draft_.context().version < kRelease0_10 || !is_next_run_due(record, run)) return false;
+    if (!is_next_run_due(record, run)) return false;
     AdvanceRun command{spec.name, run.number};
     const std::string until = why + " until the next run was due";
     command.missed = task.node.empty() && !run.placed && run.attempts == 0;

@@ -41,7 +41,7 @@ bool FailsafeGate::is_address_in_doubt(const ClusterState& state, const Placemen
              const auto holder = state.placements.find(id);
              return holder != state.placements.end() &&
                     holder->second.workload != successor.workload &&
-                    may_stay_active(state, holder->second);
+                    may_stay_active(holder->second);
            });
   });
 }
@@ -57,7 +57,7 @@ FailsafeGate::Verdict FailsafeGate::check(const ClusterState& state, const Place
   Verdict verdict{.unproven = is_address_in_doubt(state, successor, spec)};
   const Placements all = placements_of(state, successor.workload);
   for (const Placement* holder : all) {
-    if (holder->instance == successor.instance || !may_stay_active(state, *holder)) continue;
+    if (holder->instance == successor.instance || !may_stay_active(*holder)) continue;
     const Kind fence = fence_of(state, *holder, successor, all).kind;
     const auto has_waited = [&](SinceByToken& since, int times) {
       return now >= since.try_emplace(holder->token, now).first->second +

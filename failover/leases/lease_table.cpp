@@ -26,7 +26,7 @@ std::set<IpAddress> addresses_of(const ClusterState& state, const Placement& pla
 // so the next coordinator honours it too.
 std::chrono::milliseconds extension_of(const ClusterState& state, const Requester& agent) {
   const auto node = state.nodes.find(agent.node);
-  if (state.version < kRelease0_10 || node == state.nodes.end()) return {};
+  if (node == state.nodes.end()) return {};
   const NodeRecord& record = node->second;
   const bool announced = record.shutdown_notice && record.info.boot == agent.boot;
   return std::chrono::milliseconds(announced ? record.shutdown_notice->return_within_ms : 0);

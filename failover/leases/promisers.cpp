@@ -17,30 +17,15 @@ const Placement* find_instance(const Placements& all, InstanceId instance) {
   return found == all.end() ? nullptr : *found;
 }
 
-bool is_older(const ClusterState& state, const NodeName& name, std::uint32_t version) {
-  const auto node = state.nodes.find(name);
-  return node != state.nodes.end() && node->second.info.state_version < version;
-}
-
 bool is_in_reach(const ClusterState& state, const NodeName& name) {
   const auto node = state.nodes.find(name);
   return node != state.nodes.end() && node->second.state != NodeState::Failed &&
          !node->second.cut_off;
 }
 
-bool has_list(const ClusterState& state, const Placement& holder) {
-  return holder.promisers && state.version >= kRelease0_11;
-}
-
 bool can_promise(const ClusterState& state, const Placement* peer) {
   return peer != nullptr && peer->wanted == Wanted::Run && !done(*peer) &&
-         !is_out_of_reach(state, *peer) && !is_older(state, peer->node, kRelease0_10);
-}
-
-// An agent older than 0.11 confirms its list by the newest instance ID, so its list must contain
-// every instance.
-bool belongs_on_list(const ClusterState& state, const Placement& holder, const Placement* peer) {
-  return is_older(state, holder.node, kRelease0_11) ? peer != nullptr : can_promise(state, peer);
+         !is_out_of_reach(state, *peer);
 }
 
 // A promise from the holder's own node is lost together with the holder.
@@ -52,10 +37,7 @@ bool counts_for(const Placement& holder, const Promiser& one) {
 bool has_confirmed(const ClusterState& state, const Placement& holder, const Promisers& list) {
   if (!holder.active || holder.status.newest_peer == 0 || is_out_of_reach(state, holder))
     return false;
-  if (!is_older(state, holder.node, kRelease0_11))
-    return list.version != 0 && holder.status.peer_list == list.version;
-  return std::ranges::all_of(
-      list.members, [&](const Promiser& one) { return one.instance <= holder.status.newest_peer; });
+  return list.version != 0 && holder.status.peer_list == list.version;
 }
 
 // Updates `members` after the holder has confirmed the list. An instance leaves the list only if
@@ -73,14 +55,14 @@ void take_confirmation(const ClusterState& state, const Placement& holder, const
   });
   std::erase_if(members, [&](const Promiser& one) {
     return has_another && one.state != State::Asked &&
-           !belongs_on_list(state, holder, find_instance(all, one.instance));
+           !can_promise(state, find_instance(all, one.instance));
   });
 }
 
-void follow_instances(const ClusterState& state, const Placement& holder, const Placements& all,
-                      const IsGone& is_gone, std::vector<Promiser>& members) {
+void follow_instances(const ClusterState& state, const Placements& all, const IsGone& is_gone,
+                      std::vector<Promiser>& members) {
   std::erase_if(members, [&](const Promiser& one) {
-    return !one.is_required() && !belongs_on_list(state, holder, find_instance(all, one.instance));
+    return !one.is_required() && !can_promise(state, find_instance(all, one.instance));
   });
   for (Promiser& one : members) {
     const Placement* peer = find_instance(all, one.instance);
@@ -122,16 +104,16 @@ bool is_out_of_reach(const ClusterState& state, const Placement& placement) {
   return placement.lost || node == state.nodes.end() || node->second.cut_off;
 }
 
-bool may_stay_active(const ClusterState& state, const Placement& holder) {
+bool may_stay_active(const Placement& holder) {
   if (holder.status.newest_peer == 0) return false;
-  return !has_list(state, holder) ||
+  return !holder.promisers ||
          std::ranges::any_of(holder.promisers->members,
                              [&](const Promiser& one) { return counts_for(holder, one); });
 }
 
 bool has_possible_holder(const ClusterState& state, const NodeName& node) {
   return std::ranges::any_of(placements_on(state, node),
-                             [&](const Placement* one) { return may_stay_active(state, *one); });
+                             [&](const Placement* one) { return may_stay_active(*one); });
 }
 
 Promiser promiser_of(const ClusterState& state, const Placement& peer, Promiser::State as) {
@@ -143,7 +125,7 @@ Promiser promiser_of(const ClusterState& state, const Placement& peer, Promiser:
 std::vector<Promiser> promisers_of(const ClusterState& state, const Placement& holder,
                                    const Placements& all) {
   std::vector<Promiser> members;
-  if (has_list(state, holder)) {
+  if (holder.promisers) {
     members = holder.promisers->members;
   } else {  // the holder was sent all other instances, and has reported the newest
     for (const Placement* other : all) {
@@ -170,7 +152,7 @@ HolderFence fence_of(const ClusterState& state, const Placement& holder, const P
     const Placement* peer = find_instance(all, one.instance);
     if (!one.is_required() || is_only_assumed(state, holder, peer)) continue;
     if (one.instance == successor.instance) return {Kind::Successor};
-    if (one.state == State::Withheld || is_older(state, one.node, kRelease0_10))
+    if (one.state == State::Withheld)
       fence = {Kind::Withheld, is_in_reach(state, one.node) ? one.node : ""};
     if (fence.kind == Kind::None && peer != nullptr && !is_out_of_reach(state, *peer))
       fence = {Kind::Reachable, peer->node};
@@ -195,10 +177,10 @@ BoxedOptional<Promisers> next_promisers(const ClusterState& state, const Placeme
   if (next.members.size() > rpc::kLeasePeersMax) next.members.resize(rpc::kLeasePeersMax);
   if (next.members == before.members && has_confirmed(state, holder, before))
     take_confirmation(state, holder, all, next.members);
-  follow_instances(state, holder, all, is_gone, next.members);
+  follow_instances(state, all, is_gone, next.members);
   for (const Placement* other : all) {
     if (!holder.active || next.members.size() == rpc::kLeasePeersMax) break;
-    if (other->instance != holder.instance && belongs_on_list(state, holder, other) &&
+    if (other->instance != holder.instance && can_promise(state, other) &&
         std::ranges::count(next.members, other->instance, &Promiser::instance) == 0)
       next.members.push_back(promiser_of(state, *other, State::Added));
   }

@@ -16,7 +16,7 @@ namespace muster::failover {
 // In all functions below, `all` is every instance of the holder's workload.
 
 // True if the holder may be active without a coordinator, now or after a pause.
-[[nodiscard]] bool may_stay_active(const ClusterState& state, const Placement& holder);
+[[nodiscard]] bool may_stay_active(const Placement& holder);
 
 // True if an instance on this node may_stay_active(). Only an operator can know that the instance
 // has exited, so the node is not forgotten automatically.

@@ -19,8 +19,7 @@ bool vacated(const ClusterState& state, const Placement& placement) {
   const auto node = state.nodes.find(placement.node);
   if (node == state.nodes.end()) return false;
   const WorkloadSpec& spec = spec_of(state.workloads.at(placement.workload), placement.revision);
-  return node->second.vacates() ||
-         (state.version >= kRelease0_9 && why_displaced(node->second, spec));
+  return node->second.vacates() || why_displaced(node->second, spec);
 }
 
 // Lower is better. The newest revision ranks first once it is past its canaries. Until then,
@@ -143,7 +142,7 @@ Contenders contenders_of(const ClusterState& state, const WorkloadRecord& record
   };
   Placements holders;
   std::ranges::copy_if(instances, std::back_inserter(holders), [&](const Placement* placement) {
-    return may_stay_active(state, *placement) && is_out_of_reach(state, *placement);
+    return may_stay_active(*placement) && is_out_of_reach(state, *placement);
   });
   Contenders contenders;
   const Placement* best_unproven = nullptr;  // the best standby that needs an ARP probe to be safe

@@ -69,7 +69,7 @@ std::uint64_t expanded_assignment_bytes(const Placement& placement) {
          (placement.pins.empty() ? 0 : encoded_size(placement.pins).frame_bytes());
 }
 
-bool assignment_fits(const NodeInfo& node, const Placements& placed, std::uint64_t expanded_bytes,
+bool assignment_fits(const Placements& placed, std::uint64_t expanded_bytes,
                      const WorkloadSpec& spec, const ClusterState& state) {
   if (expanded_bytes <= kSurelyFitsBytes) return true;
   Placement next;
@@ -81,7 +81,7 @@ bool assignment_fits(const NodeInfo& node, const Placements& placed, std::uint64
   }
   std::uint64_t bytes = expanded_bytes + expanded_assignment_bytes(next);
   if (bytes <= kAssignmentBytesMax) return true;
-  if (bytes > kExpandedAssignmentBytesMax || node.state_version < kRelease0_10) return false;
+  if (bytes > kExpandedAssignmentBytesMax) return false;
   std::set<std::pair<std::string_view, std::uint64_t>> sent{{next.workload, next.revision}};
   for (const Placement* placement : placed) {
     if (!sent.emplace(placement->workload, placement->revision).second)
@@ -90,8 +90,7 @@ bool assignment_fits(const NodeInfo& node, const Placements& placed, std::uint64
   return bytes <= kAssignmentBytesMax;
 }
 
-std::vector<rpc::Assignment> pack_assignments(const std::vector<rpc::Assignment>& items,
-                                              std::uint32_t agent_version) {
+std::vector<rpc::Assignment> pack_assignments(const std::vector<rpc::Assignment>& items) {
   std::vector<rpc::Assignment> packed;
   std::map<std::pair<std::string_view, std::uint64_t>, const rpc::Assignment*> complete;
   EncodedSize packed_size;
@@ -119,7 +118,7 @@ std::vector<rpc::Assignment> pack_assignments(const std::vector<rpc::Assignment>
       }
     }
     if (add(std::move(sent), shared_bytes)) {
-      if (agent_version >= kRelease0_10) complete.emplace(revision, &item);
+      complete.emplace(revision, &item);
     } else if (item.wanted == Wanted::Stop) {  // the name is enough to stop the instance
       rpc::Assignment stop{item.instance, item.token, item.revision, item.wanted, {}};
       stop.spec.name = item.spec.name;

@@ -21,14 +21,13 @@ namespace muster::failover {
 
 // Whether a node can take one more instance of `spec`. The node has the instances `placed`, which
 // total `expanded_bytes`. Only the workloads of `state` are read.
-[[nodiscard]] bool assignment_fits(const NodeInfo& node, const Placements& placed,
-                                   std::uint64_t expanded_bytes, const WorkloadSpec& spec,
-                                   const ClusterState& state);
+[[nodiscard]] bool assignment_fits(const Placements& placed, std::uint64_t expanded_bytes,
+                                   const WorkloadSpec& spec, const ClusterState& state);
 
-// Returns the items as they are sent to an agent of this state version. An instance that does not
+// Returns the items as they are sent to an agent. An instance that does not
 // fit is left out and stays pending. The oldest come first, so running instances keep running.
 [[nodiscard]] std::vector<rpc::Assignment> pack_assignments(
-    const std::vector<rpc::Assignment>& items, std::uint32_t agent_version);
+    const std::vector<rpc::Assignment>& items);
 
 // Gives every item its complete spec. Fails with InvalidArgument if an item refers to no earlier
 // item, or if the result would be larger than pack_assignments() allows.

@@ -112,8 +112,6 @@ WallTime release_time(const ClusterState& state, const Brake& brake, WallTime at
 BrakeDecision decide_brake(const ClusterState& state, const Occupancy& occupancy, WallTime at,
                            const PlanContext& context) {
   BrakeDecision out;
-  // older masters could not release the brake
-  if (context.version < SetBrake::kKind.since) return out;
   const Brakes& brakes = context.brakes;
   if (state.brake) {
     FailureCount failures = count_failures(state, occupancy, at, context, state.brake);

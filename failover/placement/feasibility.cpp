@@ -94,9 +94,6 @@ std::optional<std::string> why_unsuited(const NodeRecord& record, const Workload
                ? "it takes no units that may run as root, only commands with dynamicUser"
                : "it takes no workloads that run as root: set user";
   }
-  if (node.state_version < read_since(spec)) {
-    return "it runs muster " + node.version + ", which does not know all of its settings";
-  }
   if (node.has_router && spec.service && has_fixed_port(spec, spec.service->listen)) {
     return "its load balancer needs port " + std::to_string(spec.service->listen) +
            " for service.listen: choose another port there, or port: auto";

@@ -200,7 +200,7 @@ std::string PlacementHolds::why_not_yet(const WorkloadRecord& record) {
   if (std::string why = record.follows_pruned ? why_pruned_is_awaited() : ""; !why.empty())
     return why;
   if (record.spec.after.empty()) return "";
-  // An older master has not recorded after_met.
+  // A state from before 0.10 has no after_met.
   const auto is_of_it = [&](const Placement* placement) {
     return placement->revision == record.revision;
   };

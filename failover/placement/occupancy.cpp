@@ -370,9 +370,9 @@ Occupancy::Obstacle Occupancy::obstacle(const Load& load, const WorkloadSpec& sp
     return {Kind::Memory};
   }
   if (load.placements.size() >= kNodeInstancesMax) return {Kind::Instances};
-  if (!assignment_fits(load.node->info, load.placements, load.assignment_bytes, spec, state_))
+  if (!assignment_fits(load.placements, load.assignment_bytes, spec, state_))
     return {Kind::Assignments};
-  if (placement_count() >= placement_records_max(version_)) return {Kind::Cluster};
+  if (placement_count() >= kPlacementRecordsMax) return {Kind::Cluster};
   return {};
 }
 
@@ -413,8 +413,7 @@ std::optional<std::string> Occupancy::why_no_room(const Load& load,
       return "the specs of its instances would exceed " +
              std::to_string(kAssignmentBytesMax >> 20) + " MiB, or " +
              std::to_string(kExpandedAssignmentBytesMax >> 20) + " MiB with one for each instance";
-    case Obstacle::Kind::Cluster:
-      return check_placement_limit(placement_count(), version_).error().text;
+    case Obstacle::Kind::Cluster: return check_placement_limit(placement_count()).error().text;
   }
   return std::nullopt;
 }

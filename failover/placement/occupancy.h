@@ -97,9 +97,6 @@ class Occupancy {
   // too.
   void distrust_silent(const std::set<NodeName>& nodes);
 
-  // Sets the command version that all masters support, which limits the number of placements.
-  void set_version(std::uint32_t version) { version_ = version; }
-
   // Returns the result of `query`, called while these instances are temporarily removed.
   template <class Query>
   [[nodiscard]] auto without(const Placements& placements, const Query& query) {
@@ -274,7 +271,6 @@ class Occupancy {
   std::map<std::string, std::multiset<std::string>> apart_;  // anti-affinity, in both directions
   std::set<std::string> unmanaged_;
   std::map<std::string, const WorkloadRecord*> with_start_failures_;
-  std::uint32_t version_ = kStateVersion;
   // The first 64 constraints that choices have used. Nodes that violate them stay the emptiest, so
   // without this cache each choice would read their labels again.
   mutable std::vector<Constraint> constraints_;

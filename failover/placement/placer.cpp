@@ -150,7 +150,7 @@ const Placement* Placer::unreplaced(const WorkloadRecord& record, const Instance
 PlacementRequest Placer::request_for(const WorkloadRecord& record, const InstanceSets& instances,
                                      const Placement* replaces) const {
   PlacementRequest request;
-  request.with_grounds = draft_.context().version >= kRelease0_9;
+  request.with_grounds = true;
   request.is_one_of_many = replaces == nullptr && !instances.current.empty() &&
                            draft_.plan().commands.size() >= kFullyExplainedMax;
   request.after_loss = replaces != nullptr && draft_.nodes().has_lost(*replaces);
@@ -283,7 +283,7 @@ Placer::Step Placer::add_instance(const WorkloadRecord& record, const Placement*
 }
 
 std::optional<Revision> Placer::former_revision(const WorkloadRecord& record) const {
-  if (record.roll.rollback_to != 0 || draft_.context().version < kRelease0_10) return std::nullopt;
+  if (record.roll.rollback_to != 0) return std::nullopt;
   std::optional<Revision> stable = stable_of(draft_.state(), record);
   if (stable && !stable->spec.exclusive) return std::nullopt;
   return stable;

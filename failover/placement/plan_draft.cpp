@@ -22,7 +22,6 @@ PlanDraft::PlanDraft(const ClusterState& state, WallTime at, const PlanContext& 
   }
   occupancy_.distrust_flapping(context.brakes, at);
   occupancy_.distrust_silent(context.silent);
-  occupancy_.set_version(context.version);
 }
 
 void PlanDraft::begin_workload(const WorkloadRecord& record) {
@@ -63,7 +62,6 @@ void PlanDraft::complete(PlaceInstance& place) {
                                          : next_index(record, placed, place);
   }
   has_no_gap_ = appends && !record.spec.exclusive && place.index == placed.size();
-  if (context_.version < kRelease0_10) place.index.reset();
 }
 
 bool PlanDraft::decide(CommandBody body, const Placements& changes) {

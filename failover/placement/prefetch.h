@@ -14,7 +14,7 @@
 namespace muster::failover {
 
 struct Prefetches {
-  // Sorted. Only images that need no secret, which older agents can pull too.
+  // Sorted. Only images that need no secret.
   std::vector<std::string> images;
   std::vector<Prefetch> others;
   bool operator==(const Prefetches&) const = default;

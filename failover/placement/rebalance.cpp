@@ -6,7 +6,6 @@
 namespace muster::failover {
 
 void plan_rebalance(PlanDraft& draft) {
-  if (draft.context().version < kRelease0_9) return;
   const Rebalancing& so_far = *draft.state().rebalancing;
   const auto found = draft.state().placements.find(so_far.moving);
   if (found == draft.state().placements.end() || found->second.lost) {

@@ -231,14 +231,11 @@ const Placement* with_duplicate_index(PlanDraft& draft, const WorkloadRecord& re
 }
 
 void find_displaced(PlanDraft& draft, const WorkloadRecord& record) {
-  if (draft.state().version < kRelease0_9) return;
   Relocation relocation(draft, record);
   relocation.follow_orders();
   if (record.spec.job || record.spec.on_every_node) return;
-  if (draft.state().version >= kRelease0_10) {
-    relocation.leave_faulty_nodes();
-    relocation.give_room_back();
-  }
+  relocation.leave_faulty_nodes();
+  relocation.give_room_back();
   if (const Placement* twin = with_duplicate_index(draft, record)) {
     const Choice other = draft.occupancy().choose(record.spec);
     if (!other.node.empty() && !other.last_resort)

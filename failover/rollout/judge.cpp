@@ -87,7 +87,6 @@ bool RolloutJudge::judge(const WorkloadRecord& record) {
   const UpdateSpec& update = update_of(record.spec);
   draft_.keep_on_agenda();
   if (roll.pause != Pause::No) draft_.wait(record, pause_text(record));
-  if (draft_.context().version < kRelease0_9) return false;
   if (is_without_instances(record)) {
     draft_.wait(record, "its rollout continues when it has instances again");
     return false;
@@ -148,7 +147,6 @@ bool RolloutJudge::judge(const WorkloadRecord& record) {
 
 // Returns the planned wait during which no new instance can prove itself; empty if there is none.
 std::string RolloutJudge::what_is_awaited(const WorkloadRecord& record, const Placements& fresh) {
-  if (draft_.context().version < kRelease0_12) return "";
   const Placements& all = draft_.occupancy().instances_of(record.spec.name);
   const auto ending = std::ranges::find_if(all, [&](const Placement* one) {
     // One without a process ends at once. In a crash loop it would keep restarting the deadline.
@@ -183,7 +181,7 @@ bool RolloutJudge::blame(const WorkloadRecord& record, const Placement& placemen
   const bool may_move =
       record.spec.restart.elsewhere != false && record.spec.restart.attempts == 0 &&
       !stays_with_its_data(record, placement) && !took_change_in_place(record, placement) &&
-      placement.rollout_health == RolloutHealth::None && draft_.context().version >= kRelease0_11;
+      placement.rollout_health == RolloutHealth::None;
   // Without a free node, another try costs a healthy instance. That is acceptable if the failed try
   // has cost one too, or if the revision is healthy elsewhere, and no further instance is missing.
   const InstanceSets& instances = draft_.instances_of(record);
@@ -220,8 +218,7 @@ bool RolloutJudge::refuse(const WorkloadRecord& record, const NodeName& node, st
 
 bool RolloutJudge::judge_refusal(const WorkloadRecord& record) {
   const std::optional<StartFailure>& refusal = draft_.refusal();
-  if (!refusal || record.roll.pause != Pause::No || draft_.context().version < kRelease0_9)
-    return false;
+  if (!refusal || record.roll.pause != Pause::No) return false;
   if (!refusal->node.empty() && refusal->node == record.roll.refused_on) return false;
   return refuse(record, refusal->node, refusal->why);
 }
@@ -409,8 +406,7 @@ void RolloutJudge::conclude(const WorkloadRecord& record) {
       roll.pause == Pause::No || (roll.pause == Pause::Failed && roll.rollback_to != 0);
   const bool everywhere = record.spec.on_every_node;
   const InstanceSets& instances = draft_.instances_of(record);
-  bool whole = may && roll.stage == Stage::All && draft_.context().version >= kRelease0_9 &&
-               instances.moving.empty();
+  bool whole = may && roll.stage == Stage::All && instances.moving.empty();
   bool served = !has_active(record.spec) || limits_.budget().wanted == 0;
   std::size_t healthy = 0;
   std::string left;

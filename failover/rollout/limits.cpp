@@ -36,8 +36,7 @@ bool RolloutLimits::is_set_aside(const Placement& placement, bool any_good) cons
   if (placement.node == roll.refused_on || node == state_.nodes.end() || why_closed(node->second) ||
       is_only_tainted(node->second, record_.spec) ||
       (any_good && condition_that(node->second, &ConditionTraits::may_fail_starts) != nullptr &&
-       (!is_new(record_, placement) || placement.rollout_health != RolloutHealth::Healthy)) ||
-      node->second.info.state_version < read_since(record_.spec))
+       (!is_new(record_, placement) || placement.rollout_health != RolloutHealth::Healthy)))
     return true;
   const bool as_before =
       is_new(record_, placement)

@@ -270,7 +270,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
     return fail(Code::Conflict, "node " + c.node + " is not alive any more");
   }
   if (enforces_limits()) {
-    const Status ok = check_placement_limit(state_.placements.size(), kRelease0_10);
+    const Status ok = check_placement_limit(state_.placements.size());
     if (!ok) return tl::unexpected(ok.error());
   }
   if (c.adopted >= state_.next_instance || state_.placements.contains(c.adopted))

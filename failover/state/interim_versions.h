@@ -2,7 +2,7 @@
 //
 // Pure. No master writes commands of the versions 4 to 9, but stored logs contain them, and a log
 // must replay to the same state as when it was written. Each function takes the version of a
-// command or of a state. A peer that reports one of these versions counts as 0.1.
+// command or of a state.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +18,6 @@ constexpr bool reports_probes(std::uint32_t version) { return version >= 4; }
 constexpr bool reports_outcomes(std::uint32_t version) { return version >= 5; }
 constexpr bool counts_setbacks(std::uint32_t version) { return version >= 6; }
 constexpr bool records_decisions(std::uint32_t version) { return version >= 6; }
-// The state also stores the alerts of nodes and other senders, in the format of 0.9.
-constexpr bool stores_all_alerts(std::uint32_t version) { return version >= 7; }
 constexpr bool checks_services(std::uint32_t version) { return version >= 8; }
 
 }  // namespace muster::failover::interim

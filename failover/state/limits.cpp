@@ -98,32 +98,10 @@ Status check_node_limit(const ClusterState& state, const NodeName& node) {
                     "`muster node forget` removes dead ones");
 }
 
-std::size_t placement_records_max(std::uint32_t version) {
-  return version >= kRelease0_10 ? kPlacementRecordsMax : kPlacementsMaxOfOlderMasters;
-}
-
-Status check_placement_limit(std::size_t placements, std::uint32_t version) {
-  if (placements < placement_records_max(version)) return {};
-  return fail(Code::Exhausted,
-              "the cluster has " + std::to_string(placement_records_max(version)) +
-                  " instances on record, which is the limit" +
-                  (version >= kRelease0_10 ? "" : " until every master is upgraded"));
-}
-
-Status check_limits_of_older_masters(const ClusterState& state, const CommandBody& body,
-                                     std::size_t pending) {
-  const auto is_new = [&](const PutWorkload& put) {
-    return !state.workloads.contains(put.spec.name);
-  };
-  std::size_t added = 0;
-  if (const auto* put = get_if<PutWorkload>(&body); put != nullptr && is_new(*put)) added = 1;
-  if (const auto* manifest = get_if<ApplyManifest>(&body))
-    added = static_cast<std::size_t>(std::ranges::count_if(manifest->workloads, is_new));
-  if (added == 0 || state.workloads.size() + pending + added <= kWorkloadsMaxOfOlderMasters)
-    return {};
-  return over_limit("a node runs an older muster, which can load at most " +
-                        std::to_string(kWorkloadsMaxOfOlderMasters) + " workloads",
-                    "upgrade every node first");
+Status check_placement_limit(std::size_t placements) {
+  if (placements < kPlacementRecordsMax) return {};
+  return fail(Code::Exhausted, "the cluster has " + std::to_string(kPlacementRecordsMax) +
+                                   " instances on record, which is the limit");
 }
 
 }  // namespace muster::failover

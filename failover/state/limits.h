@@ -19,16 +19,7 @@ namespace muster::failover {
 // Validates adding this version to a config set. Pre: index_workloads().
 [[nodiscard]] Status check_file_list_limit(const ClusterState& state, const SetVersion& version);
 [[nodiscard]] Status check_node_limit(const ClusterState& state, const NodeName& node);
-
-// The maximum number of placements in the state while the masters read commands of this version.
-[[nodiscard]] std::size_t placement_records_max(std::uint32_t version);
-[[nodiscard]] Status check_placement_limit(std::size_t placements, std::uint32_t version);
-
-// While a master is older than 0.10, apply() enforces no limits, and the coordinator must
-// keep the state small enough for that master to load. `pending` is the number of commands that are
-// proposed but not yet applied.
-[[nodiscard]] Status check_limits_of_older_masters(const ClusterState& state,
-                                                   const CommandBody& body, std::size_t pending);
+[[nodiscard]] Status check_placement_limit(std::size_t placements);
 
 // The maximum number of bytes that the service or check adds to the service list. A check that is
 // not registered adds nothing.

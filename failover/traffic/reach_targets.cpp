@@ -45,9 +45,7 @@ ProbeSpec for_observers(const ProbeSpec& own) {
   return probe;
 }
 
-bool is_present(const NodeRecord& node) {
-  return node.state == NodeState::Alive && !node.cut_off && node.info.state_version >= kRelease0_11;
-}
+bool is_present(const NodeRecord& node) { return node.state == NodeState::Alive && !node.cut_off; }
 
 // Hashes twice, so that names that differ only in their last character end up far apart.
 std::uint64_t place_on_ring(const NodeName& node) { return fnv1a64("ring", fnv1a64(node)); }

@@ -10,8 +10,8 @@ namespace muster::health {
 bool CheckerChoice::follow(const ClusterState& state) {
   bool changed = false;
   state.nodes.changes_since(nodes_, [&](const auto* was, const auto* is) {
-    if (is == nullptr || is->second.info.state_version < kRelease0_10) {
-      changed = candidates_.erase((is != nullptr ? is : was)->first) != 0 || changed;
+    if (is == nullptr) {
+      changed = candidates_.erase(was->first) != 0 || changed;
       return;
     }
     const NodeRecord& node = is->second;

@@ -53,8 +53,7 @@ void AddressFeed::push(const ClusterState& state, Instant now) {
 
 void AddressFeed::send(StreamId stream, const rpc::AddressHolders& frame) {
   const auto agent = sessions_.all().find(stream);
-  if (agent != sessions_.all().end() && agent->second.registered &&
-      agent->second.info.state_version >= kRelease0_11)
+  if (agent != sessions_.all().end() && agent->second.registered)
     effects_.emplace_back(SendFrame{stream, frame});
 }
 

@@ -53,7 +53,6 @@ rpc::HelloReply AgentSessions::reply() const {
   reply.here = active_;
   reply.cluster_id = facts_.cluster_id;
   reply.masters = facts_.masters;
-  reply.state_version = kStateVersion;
   return reply;
 }
 
@@ -128,6 +127,10 @@ AgentSessions::Agents::iterator AgentSessions::forget(Agents::iterator agent) {
 void AgentSessions::on_register(StreamId stream, const rpc::Register& registration, Instant now) {
   const auto found = agents_.find(stream);
   if (found == agents_.end() || !active_) return;
+  if (registration.info.state_version < kOldestPeer) {
+    return refuse(found, "it runs muster " + registration.info.version +
+                             ", which is too old for this cluster: " + kOldPeerRemedy);
+  }
   const NodeName name = found->second.node;
   // Each node has one stream. A new stream with the same boot ID is a reconnect. Another boot ID at
   // the same address is a restarted agent. Another address is either a second machine with the same
@@ -159,15 +162,20 @@ AgentSessions::Agents::iterator AgentSessions::registered_as(const NodeName& nam
   return stream == except ? agents_.end() : agents_.find(stream);
 }
 
-void AgentSessions::refuse_name(Agents::iterator agent, const Address& holder) {
+void AgentSessions::refuse(Agents::iterator agent, std::string why) {
   rpc::HelloReply refusal = reply();
   refusal.refused = true;
-  refusal.why = "the name " + agent->second.node + " is in use by the agent at " + holder.text() +
-                ": give this one another node.name; if it was cloned from that machine, move its "
-                "data_dir away first, and `muster join` it under its own name if it is secured";
+  refusal.why = std::move(why);
   effects_.emplace_back(SendFrame{agent->first, refusal});
   effects_.emplace_back(CloseStream{agent->first, "refused"});
   forget(agent);
+}
+
+void AgentSessions::refuse_name(Agents::iterator agent, const Address& holder) {
+  refuse(agent,
+         "the name " + agent->second.node + " is in use by the agent at " + holder.text() +
+             ": give this one another node.name; if it was cloned from that machine, move its "
+             "data_dir away first, and `muster join` it under its own name if it is secured");
 }
 
 // Refuses the agents that claim the name of `holder`. The holder is alive, because it was heard
@@ -299,8 +307,7 @@ void AgentSessions::disconnect(const NodeName& node, const std::string& why) {
 void AgentSessions::dismiss(const std::set<NodeName>& nodes) {
   if (nodes.empty()) return;
   for (auto& [stream, agent] : agents_) {
-    const bool understands = agent.registered && agent.info.state_version >= kRelease0_9;
-    if (understands && nodes.contains(agent.node) && !std::exchange(agent.dismissed, true))
+    if (agent.registered && nodes.contains(agent.node) && !std::exchange(agent.dismissed, true))
       effects_.emplace_back(SendFrame{stream, rpc::Dismissal{"an admin has removed this node"}});
   }
 }

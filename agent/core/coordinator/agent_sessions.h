@@ -149,6 +149,7 @@ class AgentSessions {
   // True unless the agent's node has failed or left. A host that loses power does not reset its
   // connections, so its stream stays open, but that stream must not keep the name.
   [[nodiscard]] static bool holds_name(const AgentSession& agent) { return !agent.given_up; }
+  void refuse(Agents::iterator agent, std::string why);
   void refuse_name(Agents::iterator agent, const Address& holder);
   void refuse_contenders(const AgentSession& holder, Instant now);
   void accept_contenders(Instant now);
@@ -160,8 +161,7 @@ class AgentSessions {
   void send_rules(StreamId stream, AgentSession& agent);
   void close_silent(Instant now);
   enum class Admission { Done, Later, Now };
-  [[nodiscard]] Admission admission_of(const AgentSession& agent, const ClusterState& state,
-                                       std::uint32_t service_ips) const;
+  [[nodiscard]] Admission admission_of(const AgentSession& agent, const ClusterState& state) const;
   void note_admissible(const CommandBatch& batch);
   // Stores the latest status of each instance. Returns false if the agent reports more instances
   // than a node can have.
@@ -182,7 +182,6 @@ class AgentSessions {
   std::set<StreamId> to_admit_;              // agents that may need to be admitted or readmitted
   std::vector<StreamId> admitting_;          // agents that the batch in flight admits
   CowMap<NodeName, NodeRecord> admitted_nodes_;  // as of the last add_registrations()
-  bool stores_service_ips_ = false;              // as of the last add_registrations()
   std::map<NodeName, std::map<InstanceId, InstanceStatus>> reports_;  // not proposed yet
   NodeName leader_;
   Address leader_rpc_;

@@ -10,10 +10,6 @@ namespace muster::agent {
 
 void AgentSessions::note_admissible(const CommandBatch& batch) {
   const ClusterState& state = batch.scratch();
-  // NodeInfo::service_ips (the size of services.range) is written only once all masters can store
-  // it, because apply() reads it and an older master would drop it.
-  const bool stores = std::max(batch.written_for(), state.version) >= kRelease0_10;
-  if (std::exchange(stores_service_ips_, stores) != stores) admitted_nodes_ = {};
   state.nodes.changes_since(admitted_nodes_, [&](const auto* was, const auto* is) {
     if (const StreamId stream = stream_of((is == nullptr ? was : is)->first))
       to_admit_.insert(stream);
@@ -22,8 +18,7 @@ void AgentSessions::note_admissible(const CommandBatch& batch) {
 }
 
 AgentSessions::Admission AgentSessions::admission_of(const AgentSession& agent,
-                                                     const ClusterState& state,
-                                                     std::uint32_t service_ips) const {
+                                                     const ClusterState& state) const {
   if (!agent.registered) return Admission::Done;
   const auto found = state.nodes.find(agent.node);
   const NodeRecord* record = found == state.nodes.end() ? nullptr : &found->second;
@@ -31,12 +26,7 @@ AgentSessions::Admission AgentSessions::admission_of(const AgentSession& agent,
   // again, with the instances that it currently runs.
   const bool down =
       record == nullptr ? agent.admitted && !agent.dismissed : record->state != NodeState::Alive;
-  // The record lacks NodeInfo::service_ips if the last old master was upgraded after this agent was
-  // admitted.
-  const bool outdated =
-      record != nullptr && !record->shutdown_notice && record->info.service_ips < service_ips;
-  if (agent.admitting != 0 && !down && !(agent.admitted && outdated))
-    return agent.admitted ? Admission::Done : Admission::Later;
+  if (agent.admitting != 0 && !down) return agent.admitted ? Admission::Done : Admission::Later;
   if (agent.node != self_ && !may_match_sighting(agent.node, agent.info.rpc))
     return Admission::Later;
   // Wait until the agent is heard again. Its earlier reports may predate a loss of power, and then
@@ -56,15 +46,13 @@ std::vector<StreamId> AgentSessions::add_registrations(CommandBatch& batch, std:
        next != to_admit_.end() && admitting_.size() < kAdmittedPerBatch;) {
     const StreamId stream = *next++;
     AgentSession& agent = agents_.at(stream);
-    const std::uint32_t service_ips = stores_service_ips_ ? agent.info.service_ips : 0;
-    const Admission admission = admission_of(agent, batch.scratch(), service_ips);
+    const Admission admission = admission_of(agent, batch.scratch());
     if (admission == Admission::Done) to_admit_.erase(stream);
     if (admission != Admission::Now) continue;
     admitting_.push_back(stream);
     agent.admitting = id;
     agent.admitted = false;
     rpc::Register registration{agent.info, {}};
-    registration.info.service_ips = service_ips;
     for (const auto& [instance, status] : agent.reported) registration.instances.push_back(status);
     const auto known = batch.scratch().nodes.find(agent.info.name);
     const bool had_left =

@@ -128,10 +128,10 @@ void AgentUpdates::push_assignments(const ClusterState& state, StreamId stream,
   sent.exclusive_units = units;
   sent.download_secrets = secrets;
   if (!sent.assigned || !changes.removed.empty()) sessions_.prune_reports(stream, state);
-  const bool partial = sent.assigned && !sent.truncated && agent.info.state_version >= kRelease0_10;
+  const bool partial = sent.assigned && !sent.truncated;
   if (sent.assigned && !partial) changes = {assigning_.of(agent.node), {}};
   rpc::Assignments frame{sessions_.term(),
-                         failover::pack_assignments(changes.items, agent.info.state_version),
+                         failover::pack_assignments(changes.items),
                          ahead.images,
                          ahead.others,
                          secrets,
@@ -151,7 +151,6 @@ void AgentUpdates::push_assignments(const ClusterState& state, StreamId stream,
 void AgentUpdates::push_config(const ClusterState& state, StreamId stream,
                                const AgentSession& agent, Sent& sent) {
   const Rollout& rollout = state.rollout;
-  if (agent.info.state_version < kRelease0_9) return;
   const bool tries = rollout.under_way() && configuration::is_due(rollout, agent.node);
   const std::pair wanted(tries ? rollout.attempt : 0, tries ? rollout.version : rollout.good());
   const auto before = std::exchange(sent.config, wanted);
@@ -201,9 +200,8 @@ void AgentUpdates::push_preflights(const ClusterState& state,
                                    const std::map<NodeName, std::set<std::string>>& wanted) {
   auto before = std::exchange(preflights_, {});
   for (const auto& [node, workloads] : wanted) {
-    const AgentSession* agent = sessions_.of_node(node);
-    if (agent == nullptr || agent->info.state_version < kRelease0_10) continue;
     const StreamId stream = sessions_.stream_of(node);
+    if (stream == 0) continue;
     rpc::Preflights& asked = preflights_[stream];
     for (const std::string& name : workloads) {
       const WorkloadRecord& record = state.workloads.at(name);
@@ -227,7 +225,7 @@ void AgentUpdates::push_preflights(const ClusterState& state,
 }
 
 void AgentUpdates::ask_samples(StreamId stream, const AgentSession& agent, bool anyway) {
-  if (!agent.registered || agent.info.state_version < kRelease0_9) return;
+  if (!agent.registered) return;
   const SamplesWanted& wanted = sampling_.wanted_of(agent.node);
   SamplesWanted& asked = sent_[stream].samples;
   if (asked == wanted && !anyway) return;

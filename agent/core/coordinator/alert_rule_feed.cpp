@@ -18,11 +18,10 @@ std::vector<NodeName> AlertRuleFeed::follow_labels(const ClusterState& state) {
 }
 
 std::optional<rpc::AlertRules> AlertRuleFeed::rules_for(const NodeInfo& agent) const {
-  if (agent.state_version < kRelease0_9 || agent.history_keep <= Duration{0}) return std::nullopt;
+  if (agent.history_keep <= Duration{0}) return std::nullopt;
   rpc::AlertRules rules = rules_;
   const auto node = nodes_.find(agent.name);
-  if (node != nodes_.end() && !node->second.marks.labels.empty() &&
-      agent.state_version >= kRelease0_10)
+  if (node != nodes_.end() && !node->second.marks.labels.empty())
     rules.text = alerting::with_node_labels(rules.text, node->second.info.labels);
   return rules;
 }

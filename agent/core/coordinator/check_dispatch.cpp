@@ -32,13 +32,6 @@ std::optional<WallTime> deadline_of(const CheckRecord* record, const Zones& zone
                                  : deregistration_deadline(*record);
 }
 
-// Returns 0 if the node has no agent that can run checks. The session's version decides, because
-// after a downgrade the node's record briefly has the newer version.
-StreamId checker_stream(const AgentSessions& sessions, const NodeName& node) {
-  const StreamId stream = sessions.stream_of(node);
-  return stream != 0 && sessions.all().at(stream).info.state_version >= kRelease0_10 ? stream : 0;
-}
-
 }  // namespace
 
 void CheckDispatch::follow_check(const CheckRecord* was, const CheckRecord* is) {
@@ -144,8 +137,7 @@ void CheckDispatch::assign(const std::string& name) {
   });
   for (const NodeName& node : dropped) {
     observations_.erase(observation_key(name, node));
-    if (const StreamId stream = checker_stream(sessions_, node))
-      outbox_of(stream).stop.push_back(name);
+    if (const StreamId stream = sessions_.stream_of(node)) outbox_of(stream).stop.push_back(name);
   }
   if (!exists) return;
   const CheckSpec& spec = record->second.spec;
@@ -158,7 +150,7 @@ void CheckDispatch::assign(const std::string& name) {
                             known->second.absent == absent;
     if (!is_current) observations_.put(key, {.report = {.stamp = stamp}, .absent = absent});
     changed = changed || !is_current;
-    const StreamId stream = checker_stream(sessions_, node);
+    const StreamId stream = sessions_.stream_of(node);
     if (stream == 0 || observations_.at(key).ordered_on == stream) continue;
     observations_.edit(key)->ordered_on = stream;
     // A check that a client has registered keeps running on a node that is down. If it were
@@ -198,7 +190,6 @@ void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const Chec
     if (seen == nullptr || seen->absent || seen->report.stamp != report.stamp) continue;
     const CheckReport before = std::exchange(seen->report, report);
     seen->report.name = std::string();
-    // An older agent reports no age, so only the first report of a state shows when it began.
     if (before.decided != report.decided || before.state != report.state)
       seen->since =
           wall - std::chrono::floor<WallTime::duration>(std::max(report.age, Duration{0}));

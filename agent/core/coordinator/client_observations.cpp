@@ -35,8 +35,7 @@ bool ClientObservations::is_informed(Instant now) const { return now >= began_ +
 void ClientObservations::on_registered(const NodeName& node, const rpc::Register& registration) {
   targets_.on_registered(node);
   balancers_.erase(node);
-  if (registration.info.has_router && registration.info.state_version >= kRelease0_11)
-    balancers_.insert(node);
+  if (registration.info.has_router) balancers_.insert(node);
   sent_.erase(node);
   for (const InstanceStatus& status : registration.instances) {
     if (status.excluded != Excluded::No)
@@ -81,9 +80,8 @@ Result<double> ClientObservations::measure(const std::string& workload, Instance
 }
 
 void ClientObservations::send(const NodeName& node, rpc::Frame frame) {
-  const AgentSession* agent = sessions_.of_node(node);
-  if (agent != nullptr && agent->info.state_version >= kRelease0_11)
-    effects_.emplace_back(SendFrame{sessions_.stream_of(node), std::move(frame)});
+  if (const StreamId stream = sessions_.stream_of(node))
+    effects_.emplace_back(SendFrame{stream, std::move(frame)});
 }
 
 void ClientObservations::follow_reach(const ClusterState& state, Instant now) {
@@ -154,8 +152,6 @@ bool ClientObservations::step(const ClusterState& state, WallTime wall, Instant 
     traffic_.refresh(state, now);
     has_failed_canary = !traffic_.failed_canaries().empty();
   }
-  // An older master would not keep InstanceStatus::excluded.
-  if (state.version < kRelease0_11) return has_failed_canary;
   follow_reach(state, now);
   send_exclusions(state, now);
   outages_.follow(state, {{now, wall},

@@ -2,17 +2,15 @@
 
 #include <algorithm>
 
-#include "agent/core/common_version.h"
-#include "api/command_kinds.h"
 #include "failover/leases/lease.h"
 #include "failover/state/commands.h"
 
 namespace muster::agent {
 
 void CommandBatch::add(CommandBody body) {
-  if (version_of(body) > written_for_ || is_too_early(body)) return;
+  if (kind_of(body).since > written_for_ || is_too_early(body)) return;
   Command command{std::move(body), at_, {}};
-  command.version = version_for(command.body, written_for_);
+  command.version = written_for_;
   if (failover::apply(scratch_, scratch_.index, command)) commands_.push_back(std::move(command));
 }
 

@@ -25,7 +25,6 @@ class CommandBatch {
   void add_all(std::vector<CommandBody> bodies);
   [[nodiscard]] const ClusterState& scratch() const { return scratch_; }
   [[nodiscard]] WallTime at() const { return at_; }
-  [[nodiscard]] std::uint32_t written_for() const { return written_for_; }
   [[nodiscard]] std::vector<Command> take() { return std::move(commands_); }
   // When to retry the commands that were held back as too early.
   [[nodiscard]] Instant again() const { return again_; }

@@ -226,7 +226,6 @@ void Coordinator::sample(const ClusterState& state, Instant now) {
 }
 
 failover::Plan Coordinator::timed_plan(const ClusterState& state, WallTime wall, bool doubted) {
-  if (state.version < kRelease0_9 || written_for_ < kRelease0_9) return {};
   const std::string doubt =
       !doubted ? ""
                : "no run begins: most masters do not confirm the clock of coordinator " + self_ +
@@ -334,19 +333,16 @@ std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wal
     pause_until(now + std::min(reconnect_wait(sightings_.size()) / 4, kCrowdPauseMax));
   sessions_.add_shutdown_notices(batch);
   batch.add_all(verdicts_.take_cut_offs(batch.scratch(), now));
-  if (written_for_ >= kRelease0_10)
-    batch.add_all(term_->fitness.take_changes(batch.scratch(), written_for_, wall));
+  batch.add_all(term_->fitness.take_changes(batch.scratch(), wall));
   sessions_.add_reports(batch);
-  if (written_for_ >= kRelease0_11) {
-    batch.add_all(term_->outages.take_changes(state, batch.scratch(), written_for_,
-                                              term_->clients.outages(),
-                                              evidence_.at({now, wall}, term_->began, sessions_)));
-  }
+  batch.add_all(term_->outages.take_changes(state, batch.scratch(), term_->clients.outages(),
+                                            evidence_.at({now, wall}, term_->began, sessions_)));
   batch.add_all(notes_);
-  if (written_for_ >= kRelease0_10 && state.decision_log_size != options_.decision_log_size)
+  if (state.decision_log_size != options_.decision_log_size)
     batch.add(ResizeDecisionLog{options_.decision_log_size});
-  if (has_check_changes()) batch.add_all(term_->checks.take_changes(batch.scratch(), wall));
-  dirty_ = has_check_changes() || term_->outages.has_more() ||
+  if (term_->checks.may_have_changes())
+    batch.add_all(term_->checks.take_changes(batch.scratch(), wall));
+  dirty_ = term_->checks.may_have_changes() || term_->outages.has_more() ||
            admitted.size() == AgentSessions::kAdmittedPerBatch;
   if (planner_suspended_) return batch.take();
   if (auto next = next_settings_step(batch.scratch(), sessions_, options_.read_layers, self_, wall))
@@ -367,7 +363,7 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   term.updates.push_config_items(state, wall, now);
   term.updates.push_prefetches(state, now);
   term.checks.step(state, wall, now);
-  dirty_ = dirty_ || has_check_changes();
+  dirty_ = dirty_ || term_->checks.may_have_changes();
   follow_clock(wall, now);
   dirty_ = term.clients.step(state, wall, now) || dirty_;
   sample(state, now);
@@ -393,10 +389,8 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   const bool decides = std::any_of(commands.begin(), commands.end(), [](const Command& one) {
     return holds_alternative<PlaceInstance>(one.body) || holds_alternative<Activate>(one.body);
   });
-  if (decides && written_for_ >= NoteCommit::kKind.since)
-    term.proposed->first_event = state.next_event;
-  if (const auto commit = std::exchange(term.commit, std::nullopt);
-      commit && written_for_ >= NoteCommit::kKind.since) {
+  if (decides) term.proposed->first_event = state.next_event;
+  if (const auto commit = std::exchange(term.commit, std::nullopt)) {
     commands.insert(commands.begin(),
                     Command{.body = *commit, .at = wall, .version = written_for_});
   }

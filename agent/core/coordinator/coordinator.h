@@ -201,9 +201,6 @@ class Coordinator {
   [[nodiscard]] std::vector<Command> decide(const ClusterState& state, WallTime wall, Instant now);
   [[nodiscard]] failover::Plan timed_plan(const ClusterState& state, WallTime wall, bool doubted);
   void add_plan(CommandBatch& batch, Instant now);
-  [[nodiscard]] bool has_check_changes() const {
-    return written_for_ >= kRelease0_10 && term_->checks.may_have_changes();
-  }
   void push_assignments(const ClusterState& state);
 
   CoordinatorOptions options_;

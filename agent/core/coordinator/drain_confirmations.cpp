@@ -55,7 +55,6 @@ void DrainConfirmations::follow_nodes(const ClusterState& state) {
     is_due_ = is_due_ || !pending_.empty();
     const NodeRecord* node = is != nullptr ? &is->second : nullptr;
     if (node == nullptr || node->state != NodeState::Alive || node->cut_off ||
-        node->info.state_version < kRelease0_11 ||
         (!node->info.has_router && node->info.service_ips == 0)) {
       if (was != nullptr) senders_.erase(was->first);
       return;

@@ -90,8 +90,7 @@ std::optional<std::string> FailureVerdicts::why_failed(const NodeRecord& record,
 // agent left. An agent that really leaves announces that on its stream.
 bool FailureVerdicts::has_left(const NodeRecord& record, Instant now) {
   const AgentSession* agent = sessions_.of_node(record.info.name);
-  // Since 0.10, an idle agent also announces that it leaves.
-  if (agent == nullptr || record.leaves() || agent->info.state_version < kRelease0_10) return true;
+  if (agent == nullptr || record.leaves()) return true;
   return (agent->shutdown_notice && agent->shutdown_notice->for_good()) ||
          !is_contradicted(record.info.name, now);
 }

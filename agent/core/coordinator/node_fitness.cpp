@@ -68,9 +68,7 @@ void NodeFitness::on_batch_failed() {
   for (const auto& [stream, agent] : sessions_.all()) changed_.insert(agent.node);
 }
 
-std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state, std::uint32_t version,
-                                                   WallTime now) {
-  if (std::exchange(version_, version) != version) on_batch_failed();
+std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state, WallTime now) {
   std::vector<CommandBody> changes;
   for (const NodeName& name : std::exchange(changed_, {})) {
     const AgentSession* agent = sessions_.of_node(name);
@@ -87,10 +85,8 @@ std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state, st
     if (wrong)
       conditions.push_back(
           before != known.end() ? *before : NodeCondition{ConditionKind::Clock, judged->second});
-    std::string downloads = state.version >= kRelease0_11 ? agent->beat.health.downloads : "";
-    ComponentFaults faults = version >= kRelease0_11
-                                 ? faults_of(node->second.faults, agent->beat.health, now)
-                                 : ComponentFaults();
+    std::string downloads = agent->beat.health.downloads;
+    ComponentFaults faults = faults_of(node->second.faults, agent->beat.health, now);
     if (conditions != known || downloads != node->second.downloads || faults != node->second.faults)
       changes.emplace_back(
           SetConditions{name, std::move(conditions), std::move(downloads), std::move(faults)});
@@ -102,8 +98,6 @@ std::optional<rpc::PreflightResult> NodeFitness::preflight_result(
     const NodeName& node, const WorkloadRecord& record) const {
   const AgentSession* agent = sessions_.of_node(node);
   if (agent == nullptr) return std::nullopt;
-  if (agent->info.state_version < kRelease0_10)
-    return rpc::PreflightResult();  // the agent is too old for preflights
   for (const rpc::PreflightResult& one : agent->beat.health.checked) {
     if (one.workload == record.spec.name && one.revision == record.revision) return one;
   }

@@ -28,9 +28,7 @@ class NodeFitness {
                     std::optional<WallTime> time);
   void on_admitting(const NodeName& node) { changed_.insert(node); }
   void on_batch_failed();
-  // `version` is the state version that all masters can read.
-  [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& state,
-                                                      std::uint32_t version, WallTime now);
+  [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& state, WallTime now);
   // The result of the node's preflight for the workload's current revision; nothing if there is
   // none yet.
   [[nodiscard]] std::optional<rpc::PreflightResult> preflight_result(
@@ -53,7 +51,6 @@ class NodeFitness {
   // Has every node whose clock was compared. The text is empty if the clock is right.
   std::map<NodeName, std::string> wrong_clocks_;
   std::set<NodeName> changed_;
-  std::uint32_t version_ = 0;  // from the last take_changes()
   UnreachableNodes unreachable_;
   std::set<NodeName> logged_;  // unreachable nodes that have been logged
   Instant next_scan_{};

@@ -82,7 +82,7 @@ class OutageFinder::Timeline {
         ahead_(evidence.clock_ahead(instance.node)) {
     const InstanceStatus& status = instance.status;
     const bool serves = serving_of(spec, status) == Serving::Yes;
-    if (status.first_served_at == WallTime{}) {  // it never served, or its agent is too old
+    if (status.first_served_at == WallTime{}) {  // it never served
       if (serves) periods_.push_back({std::min(instance.ready_at, evidence.now)});
       return;
     }
@@ -212,7 +212,7 @@ void OutageFinder::follow_instance(const ClusterState& state, const Placement* w
   }
   if (was == nullptr) return;
   const WallTime first = was->status.first_served_at;
-  // The agent has restarted and lost the instance's history, or is too old to store it.
+  // The agent has restarted and lost the instance's history.
   const bool is_replaced =
       is != nullptr && first != WallTime{} && first != is->status.first_served_at;
   if (is != nullptr && !is_replaced && !(has_stopped && first == WallTime{})) return;
@@ -327,7 +327,7 @@ std::vector<Outage> OutageFinder::outages_of(const ClusterState& state,
 }
 
 std::vector<CommandBody> OutageFinder::take_changes(const ClusterState& applied,
-                                                    const ClusterState& next, std::uint32_t version,
+                                                    const ClusterState& next,
                                                     ClientOutages& clients,
                                                     const Evidence& evidence) {
   std::set<std::string> changed = clients.take_changed();
@@ -354,11 +354,8 @@ std::vector<CommandBody> OutageFinder::take_changes(const ClusterState& applied,
     const auto record = next.workloads.find(entry.key());
     if (record == next.workloads.end()) continue;
     read += kCostOfWorkload + placements_of(next, entry.key()).size();
-    std::vector<Outage> found =
+    const std::vector<Outage> found =
         outages_of(next, record->second, std::move(entry.mapped()), clients, evidence);
-    for (Outage& one : found) {
-      if (version < kRelease0_12) one.reason = OutageReason::Failure;
-    }
     const auto known = next.outages.find(entry.key());
     const OutageLog before = known != next.outages.end() ? known->second : OutageLog{};
     OutageLog after = before;

@@ -35,10 +35,9 @@ class OutageFinder {
   };
 
   // `applied` is the replicated state. `next` also includes the coordinator's next commands.
-  // `version` is the state version that all masters can read.
   [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& applied,
                                                       const ClusterState& next,
-                                                      std::uint32_t version, ClientOutages& clients,
+                                                      ClientOutages& clients,
                                                       const Evidence& evidence);
   [[nodiscard]] bool has_more() const { return !pending_.empty(); }
   void on_batch_failed() { before_.reset(); }

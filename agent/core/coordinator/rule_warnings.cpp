@@ -11,7 +11,6 @@ RuleWarnings find_idle_rules(const AgentSessions& sessions,
       rules.size());  // For each rule, the number of nodes on which it is idle, and the reason.
   for (const auto& [stream, agent] : sessions.all()) {
     if (agent.rules_sent == 0) continue;
-    if (agent.info.state_version < kRelease0_10) return {};  // too old to report idle rules
     if (agent.idle_rules.rules != agent.rules_sent) return {.pending = true};
     ++nodes;
     for (const rpc::IdleRule& one : agent.idle_rules.items) {

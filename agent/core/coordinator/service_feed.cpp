@@ -8,8 +8,7 @@
 namespace muster::agent {
 
 void ServiceFeed::on_registered(StreamId stream, const rpc::Register& registration) {
-  if (registration.info.state_version >= kRelease0_9)
-    new_streams_[stream] = {registration.services, registration.nodes};
+  new_streams_[stream] = {registration.services, registration.nodes};
 }
 
 void ServiceFeed::on_closed(StreamId stream) {

@@ -28,9 +28,6 @@ std::vector<RolloutTarget> rollout_nodes(const ClusterState& state, const AgentS
       one.state = RolloutTarget::State::Lost;
     } else if (node.state == NodeState::Left || node.cut_off) {
       one.state = RolloutTarget::State::Away;
-    } else if (node.info.state_version < kRelease0_9 && state.rollout.under_way()) {
-      one = {name, RolloutTarget::State::Failed,
-             "runs muster " + node.info.version + ", which is too old for it"};
     } else if (verdict == Verdict::Good) {
       one.state = RolloutTarget::State::Good;
     }

@@ -19,8 +19,6 @@ constexpr int kLastAskIntervals = 10;
 constexpr Duration kVerdictKept = std::chrono::seconds(5);  // an older verdict may be wrong
 constexpr std::size_t kWitnessesNamedMax = 4;
 
-bool can_be_asked(const AgentSession& agent) { return agent.info.state_version >= kRelease0_10; }
-
 std::string evidence_of(const std::set<NodeName>& witnesses, Duration took) {
   std::string names;
   std::size_t count = 0;
@@ -48,12 +46,7 @@ void Witnesses::on_closed(StreamId stream, const NodeName& node) {
   to_open_.emplace(node, 0);
 }
 
-// An older agent can prove that it is alive only with its next heartbeat, so its case opens only
-// when that heartbeat is overdue.
-void Witnesses::on_suspected(const NodeName& node) {
-  const AgentSession* agent = sessions_.of_node(node);
-  if (agent == nullptr || can_be_asked(*agent)) to_open_.emplace(node, 1);
-}
+void Witnesses::on_suspected(const NodeName& node) { to_open_.emplace(node, 1); }
 
 // Closes the node's case. A node without a stream gets a new case: the gossip may predate the
 // node's death, and no stream is left whose closing could open another case.
@@ -109,8 +102,7 @@ void Witnesses::ask_masters(const ClusterState& state, const NodeName& holder, I
   for (const auto& [name, master] : state.masters) {
     const AgentSession* witness =
         name == self_ || name == holder ? nullptr : sessions_.of_node(name);
-    if (witness != nullptr && can_be_asked(*witness))
-      effects_.emplace_back(SendFrame{sessions_.stream_of(name), request});
+    if (witness != nullptr) effects_.emplace_back(SendFrame{sessions_.stream_of(name), request});
   }
 }
 
@@ -203,7 +195,7 @@ void Witnesses::ask(const std::vector<Cases::value_type*>& about, Cursor& from, 
     request.targets.push_back({node, open.gossip, open.rounds_missed != 0 || last_round});
     // The node's next heartbeat may not be due before the verdict, so the node itself is asked too.
     const AgentSession* agent = sessions_.of_node(node);
-    if (begins_round && open.rounds_missed == 1 && agent != nullptr && can_be_asked(*agent))
+    if (begins_round && open.rounds_missed == 1 && agent != nullptr)
       effects_.emplace_back(SendFrame{sessions_.stream_of(node), rpc::WitnessRequest{request.id}});
   }
   for (const StreamId witness : witnesses) effects_.emplace_back(SendFrame{witness, request});
@@ -211,9 +203,8 @@ void Witnesses::ask(const std::vector<Cases::value_type*>& about, Cursor& from, 
 
 bool Witnesses::can_witness(const AgentSession& agent) const {
   const Sighting* seen = seen_alive(sightings_, agent.node);
-  return can_be_asked(agent) && agent.node != self_ && !agent.shutdown_notice &&
-         !cases_.contains(agent.node) && seen != nullptr &&
-         seen->state == gossip::MemberState::Alive;
+  return agent.node != self_ && !agent.shutdown_notice && !cases_.contains(agent.node) &&
+         seen != nullptr && seen->state == gossip::MemberState::Alive;
 }
 
 // Prefers the agents that were heard most recently. They have survived whatever happened, and the

@@ -4,7 +4,6 @@
 
 #include "agent/core/master/alerting_secrets.h"
 #include "failover/state/commands.h"
-#include "failover/state/limits.h"
 
 namespace muster::agent {
 namespace {
@@ -30,28 +29,16 @@ Status check_token_deletion(const ClusterState& state, const Command& command) {
                                   "admin`; nothing was changed");
 }
 
-bool has_older_node(const ClusterState& state) {
-  return std::any_of(state.nodes.begin(), state.nodes.end(), [](const auto& node) {
-    return node.second.state == NodeState::Alive && node.second.info.state_version < kRelease0_10;
-  });
-}
-
 }  // namespace
 
-Status admit_command(const ClusterState& state, const Command& command, std::uint32_t version,
-                     std::size_t pending) {
+Status admit_command(const ClusterState& state, const Command& command) {
   if (Status ok = check_token_deletion(state, command); !ok) return ok;
   if (kind_of(command.body).leaves_plan) return {};
   // With this dry run, a bug in apply() aborts this master once, and not every master at each
   // replay of its log. A refusal is ignored here, because the pending commands are applied first.
   ClusterState scratch = state;
   static_cast<void>(failover::apply(scratch, scratch.index + 1, command));
-  if (Status ok = check_alerting_secrets(state, scratch, command); !ok) return ok;
-  // The limits of older masters also apply while an older agent runs, because that agent cannot
-  // read a much longer service list.
-  Status fits = failover::check_limits_of_older_masters(state, command.body, pending);
-  if (fits || std::max(version, state.version) < kRelease0_10 || has_older_node(state)) return fits;
-  return {};
+  return check_alerting_secrets(state, scratch, command);
 }
 
 }  // namespace muster::agent

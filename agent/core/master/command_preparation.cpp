@@ -108,60 +108,11 @@ Status check_check_command(const CommandBody& body) {
   return wrong.empty() ? Status() : tl::unexpected(to_error(wrong.front()));
 }
 
-// `what` names a feature that an older agent would ignore or fail on.
-Status check_all_nodes_know(const ClusterState& state, std::uint32_t version,
-                            const std::string& what) {
-  for (const auto& [name, node] : state.nodes) {
-    if (node.state == NodeState::Left || node.info.state_version >= version) continue;
-    return fail(Code::Conflict,
-                ("node " + name + " is too old for ").append(what) + ": upgrade it first");
-  }
-  return {};
-}
-
-using SharedConfig = std::shared_ptr<const alerting::AlertingConfig>;
-
-// Fails if the alerting configuration uses a feature for which a node is too old, because that node
-// would refuse the whole configuration.
-Result<SharedConfig> readable_by_all(const ClusterState& state, SharedConfig config) {
-  for (const auto& [name, node] : state.nodes) {  // any node may become a master
-    if (config->first_new_feature.empty() || node.state == NodeState::Left ||
-        node.info.state_version >= kRelease0_10) {
-      continue;
-    }
-    return fail(Code::Conflict, "node " + name + " is too old for " + config->first_new_feature +
-                                    ": upgrade it first");
-  }
-  NodeName old;
-  for (const auto& [name, node] : state.nodes) {
-    if (!config->workload_rules.empty() && node.state != NodeState::Left &&
-        node.info.state_version < kRelease0_11) {
-      return fail(Code::Conflict,
-                  "node " + name + " is too old for rules with `workload`: upgrade it first");
-    }
-    if (node.info.state_version < kRelease0_10) old = name;
-  }
-  const auto has_series_matchers = [](const alerting::Condition& condition) {
-    return !condition.of.series.empty() && !condition.of.matchers.empty();
-  };
-  for (const alerting::NodeRule& rule : config->nodes.rules) {
-    if (old.empty() || std::ranges::none_of(rule.conditions, has_series_matchers)) continue;
-    return fail(Code::Conflict, "rule " + rule.alert +
-                                    " has matchers in `series`, for which node " + old +
-                                    " is too old: upgrade it first");
-  }
-  return config;
-}
-
 void drop_newer_values_of(WorkloadSpec& spec, std::uint32_t version) {
-  if (version < kRelease0_11) spec.restart.immediate = Switch::Default;
   if (version >= kRelease0_13) return;
   if (spec.await_release == false) spec.await_release.reset();
   if (spec.job && spec.job->retries == kFormerRetries) spec.job->retries.reset();
   if (spec.stop_grace == kFormerStopGrace) spec.stop_grace.reset();
-  if (version >= kRelease0_12) return;
-  if (spec.restart.elsewhere == true) spec.restart.elsewhere.reset();
-  if (spec.on_return == OnReturn::KeepReplacement) spec.on_return.reset();
 }
 
 }  // namespace
@@ -207,11 +158,9 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
   if (Status ok = check_readable(command.body, common); !ok) return ok;
   // An older master would drop these fields, and its state would then differ.
   drop_newer_values(command.body, common.version);
-  if (auto* ping = get_if<PingCheck>(&command.body); ping && common.version < kRelease0_11)
-    ping->age = {};
-  if (Status ok = prepare_configuration(command, common.version); !ok) return ok;
+  if (Status ok = prepare_configuration(command); !ok) return ok;
   if (Status ok = prepare_alerts(command); !ok) return ok;
-  command.version = version_for(command.body, common.version);
+  command.version = common.version;
   return {};
 }
 
@@ -220,21 +169,11 @@ Status CommandPreparation::check_workload(const WorkloadSpec& spec) const {
   const std::vector<Problem> wrong = workloads::problems(spec);
   if (!wrong.empty()) return tl::unexpected(to_error(wrong.front()));
   if (Status ok = check_lease(spec); !ok) return ok;
-  if (const std::uint32_t since = routers_since(spec); since != 0) {
-    Status ok = check_all_nodes_know(context_.state, since,
-                                     since == kRelease0_10
-                                         ? "sticky, tls, listen and the settings of routes"
-                                         : "the protocol and the certificate of a route");
-    if (!ok) return ok;
-  }
   return spec.job ? check_zone("job.timeZone", spec.job->time_zone) : Status();
 }
 
 Status CommandPreparation::check_can_run(const CheckSpec& spec) const {
-  const std::uint32_t since = read_since(spec);
-  if (since <= kRelease0_10) return {};
-  return check_all_nodes_know(context_.state, since, "some keys of check " + spec.name)
-      .and_then([&] { return check_zone("heartbeat.timeZone", options_of(spec.probe).time_zone); });
+  return check_zone("heartbeat.timeZone", options_of(spec.probe).time_zone);
 }
 
 Status CommandPreparation::check_zone(const std::string& key, const std::string& name) const {
@@ -273,15 +212,13 @@ Status CommandPreparation::check_lease(const WorkloadSpec& spec) const {
                   "instance would be ended: write that or more");
 }
 
-Status CommandPreparation::prepare_configuration(Command& command, std::uint32_t version) const {
-  if (version < kRelease0_9) return {};
+Status CommandPreparation::prepare_configuration(Command& command) const {
   if (const auto* alerts = get_if<PutAlertingConfig>(&command.body);
       alerts && !alerts->text.empty()) {
     command.body = alerts_as_set(context_.state, alerts->text);
   }
   if (auto* set = get_if<PutConfig>(&command.body)) {
-    // An older master would drop the modes, and its state would then differ.
-    const bool keeps_modes = version >= kRelease0_10 && !is_builtin_set(set->name);
+    const bool keeps_modes = !is_builtin_set(set->name);
     for (PutFile& file : set->files) {
       if (!keeps_modes || file.mode == kDefaultFileMode) file.mode = 0;
     }
@@ -312,15 +249,9 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
   if (put.like) return {};
   if (Status ok = check_files(put.files); !ok) return ok;
   if (Status ok = keeps_files ? check_files_kept(context_.state, put) : Status(); !ok) return ok;
-  if (!are_small(put.files)) {
-    if (is_builtin_set(put.name)) {
-      return fail(
-          Code::InvalidArgument,
-          "the config set " + put.name + " has at most 1 MiB, and a file in it at most 512 KiB");
-    }
-    Status ok = check_all_nodes_know(context_.state, kRelease0_10,
-                                     "files above 512 KiB and config sets above 1 MiB");
-    if (!ok) return ok;
+  if (is_builtin_set(put.name) && !are_small(put.files)) {
+    return fail(Code::InvalidArgument, "the config set " + put.name +
+                                           " has at most 1 MiB, and a file in it at most 512 KiB");
   }
   std::map<std::string, std::string> texts;
   for (PutFile& file : put.files) {
@@ -340,8 +271,7 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
     return fail(Code::Internal, "this master cannot read an alerting configuration");
   return context_.options
       .read_config(put.files.front().bytes, alerting::read_options_for(context_.state))
-      .and_then([&](SharedConfig read) { return readable_by_all(context_.state, std::move(read)); })
-      .and_then([&](const SharedConfig& config) {
+      .and_then([&](const auto& config) {
         put.shown = config->shown;
         put.secrets = config->secrets;
         return check_intervals_kept(context_.state, *config);
@@ -391,17 +321,7 @@ Status CommandPreparation::prepare_alerts(Command& command) const {
                   "counts in {}, and fewer Unicode classes");
     }
   }
-  const auto* put = get_if<PutAlertingConfig>(&command.body);
-  if (put == nullptr || put->text.empty()) return {};
-  if (!context_.options.read_config)
-    return fail(Code::Internal, "this master cannot read an alerting configuration");
-  const auto read =
-      context_.options.read_config(put->text, alerting::read_options_for(context_.state))
-          .and_then(
-              [&](SharedConfig one) { return readable_by_all(context_.state, std::move(one)); });
-  if (!read) return tl::unexpected(read.error());
-  if ((*read)->secrets.empty()) return {};
-  return fail(Code::Conflict, "it names secrets, for which a master is too old: upgrade it first");
+  return {};
 }
 
 }  // namespace muster::agent

@@ -33,7 +33,7 @@ class CommandPreparation {
   [[nodiscard]] Status check_can_run(const CheckSpec& spec) const;
   [[nodiscard]] Status check_zone(const std::string& key, const std::string& name) const;
   [[nodiscard]] Status check_lease(const WorkloadSpec& spec) const;
-  [[nodiscard]] Status prepare_configuration(Command& command, std::uint32_t version) const;
+  [[nodiscard]] Status prepare_configuration(Command& command) const;
   [[nodiscard]] Status prepare_set(PutConfig& put) const;
   [[nodiscard]] Status prepare_secret(const std::string& name, EncryptedValue& value,
                                       std::uint64_t& equals) const;

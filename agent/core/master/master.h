@@ -176,7 +176,6 @@ class Master {
   void add_voters(alerting::AvailabilityContext& context, WallTime wall, Instant now) const;
   [[nodiscard]] bool is_alone() const;  // it has no quorum, and reaches no other master
   void update_watch(Instant now);
-  [[nodiscard]] std::uint32_t alerts_version() const;
   bool step_alerts(Instant now);  // false: nothing was proposed
   void pause_until(Instant until);
   void submit_own_commands(Instant now);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "agent/core/common_version.h"
 #include "agent/core/coordinator/rule_warnings.h"
 #include "agent/core/state_size.h"
 
@@ -119,10 +118,9 @@ Instant MasterAlerts::deadline() const {
       {next_evaluation_, quorum_lost_.deadline(), role_ ? role_->dispatcher->deadline() : kNever});
 }
 
-void MasterAlerts::begin(raft::Term term, const ClusterState& state, std::uint32_t version,
-                         WallTime wall, Instant now) {
-  role_.emplace(Role{nullptr, term, version, wall});
-  role_->dispatcher = std::make_unique<alerting::Dispatcher>(in_force_, self_, state, version, now);
+void MasterAlerts::begin(raft::Term term, const ClusterState& state, WallTime wall, Instant now) {
+  role_.emplace(Role{nullptr, term, wall});
+  role_->dispatcher = std::make_unique<alerting::Dispatcher>(in_force_, self_, state, now);
   role_->clients.emplace(options_.rules.cluster);
   role_->workload_rules.emplace(
       alerting::EvaluatorOptions{.own = {{"cluster", options_.rules.cluster}},
@@ -191,13 +189,12 @@ MasterAlerts::Step MasterAlerts::step(const ClusterState& state, std::uint32_t v
   if (const auto leads = std::exchange(role.confirmed, std::nullopt))
     dispatcher.on_confirmed(*leads, now);
   if (unwritable) dispatcher.continue_without_writes(wall, now);
-  role.version = std::max(role.version, version);
-  dispatcher.step(state, role.version, wall, now);
+  dispatcher.step(state, wall, now);
   for (alerting::Deliver& order : dispatcher.take_deliveries()) emit_(std::move(order));
   Step next{dispatcher.take_leadership_query(now), {}, role.term};
   for (CommandBody& body : dispatcher.take_commands(now)) {
     Command& command = next.commands.emplace_back(Command{std::move(body), wall});
-    command.version = version_for(command.body, role.version);
+    command.version = version;
     role.written = true;
   }
   return next;

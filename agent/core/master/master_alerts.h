@@ -59,9 +59,8 @@ class MasterAlerts {
   void on_delivery(const DeliveryEnded& event, WallTime wall, Instant now);
   [[nodiscard]] Instant deadline() const;
 
-  // --- on the coordinator; `version` is the alert format that all masters can read ---
-  void begin(raft::Term term, const ClusterState& state, std::uint32_t version, WallTime wall,
-             Instant now);
+  // --- on the coordinator; `version` is the command version that all masters can read ---
+  void begin(raft::Term term, const ClusterState& state, WallTime wall, Instant now);
   void end() {
     role_.reset();
     watch_.end_term();
@@ -92,7 +91,6 @@ class MasterAlerts {
   struct Role {
     std::unique_ptr<alerting::Dispatcher> dispatcher;  // never null
     raft::Term term = 0;
-    std::uint32_t version = 0;  // the version in which alerts are recorded; never decreases
     WallTime since{};
     Instant evaluates_from{};
     std::size_t open = 0;             // the dispatcher's commands that are in flight

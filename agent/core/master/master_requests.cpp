@@ -60,8 +60,7 @@ void Master::submit(const Origin& origin, Command command, Instant now) {
     return finish(origin, tl::unexpected(ok.error()));
   Result<Proposal> proposal = proposals_.make(origin, command);
   if (!proposal) return finish(origin, tl::unexpected(proposal.error()));
-  if (Status ok = admit_command(state(), proposal->command, common.version, proposals_.pending());
-      !ok)
+  if (Status ok = admit_command(state(), proposal->command); !ok)
     return finish(origin, tl::unexpected(ok.error()));
   if (is_dry)
     return finish(origin, dry_run(state(), std::move(proposal->command)), kOutcomeBytesMax);
@@ -69,8 +68,7 @@ void Master::submit(const Origin& origin, Command command, Instant now) {
   // commands.
   const bool is_write =
       holds_alternative<LocalWrite>(origin) || holds_alternative<RemoteWrite>(origin);
-  if (is_write && proposal->bytes.size() > failover::kCommandPieceBytes &&
-      std::min(state().version, common.version) >= kRelease0_11) {
+  if (is_write && proposal->bytes.size() > failover::kCommandPieceBytes) {
     auto [number, bytes] = proposals_.begin(std::move(*proposal));
     return engine_->propose_in_pieces(number, std::move(bytes), now);
   }

@@ -9,7 +9,6 @@
 #include "api/command_kinds.h"
 #include "base/overloaded.h"
 #include "failover/consensus/state_validation.h"
-#include "failover/state/interim_versions.h"
 #include "failover/state/workload_index.h"
 
 namespace muster::agent {
@@ -154,15 +153,6 @@ void Master::add_voters(alerting::AvailabilityContext& context, WallTime wall, I
   }
 }
 
-// A master that is new to the record counts as an old one for a moment. But none that is too old
-// for what the log has already can take part.
-std::uint32_t Master::alerts_version() const {
-  // In the format of 0.1, the dispatcher would end the stored alerts of nodes and other senders.
-  const std::uint32_t least =
-      failover::interim::stores_all_alerts(state().version) ? kRelease0_9 : 0;
-  return std::max({least, state().version, common_version(state(), electorate_.masters()).version});
-}
-
 bool Master::step_alerts(Instant now) {
   const WallTime wall = cluster_time(now);
   alerts_.deliver_own(wall, now);
@@ -173,7 +163,8 @@ bool Master::step_alerts(Instant now) {
   // already.
   const bool unwritable =
       disks_.is_lost_for(options_.disk_patience, now) && leader_contact() == kNever;
-  const MasterAlerts::Step step = alerts_.step(state(), alerts_version(), unwritable, wall, now);
+  const std::uint32_t version = common_version(state(), electorate_.masters()).version;
+  const MasterAlerts::Step step = alerts_.step(state(), version, unwritable, wall, now);
   if (step.asks_quorum) engine_->read(reads_.add(QuorumReads::Confirmation::Alerts), now);
   if (step.commands.empty()) return false;
   alerts_.on_proposed(
@@ -386,7 +377,7 @@ void Master::take_over(raft::Term term, Instant now) {
                                      failover::SessionTimers(state(), now),
                                      DiskComparison(id(), options_.raft.election_timeout / 2)});
   coordinating_->since = now;
-  alerts_.begin(term, state(), alerts_version(), wall_.wall_at(now), now);
+  alerts_.begin(term, state(), wall_.wall_at(now), now);
   if (state().id.empty()) {
     char id[33];
     std::snprintf(id, sizeof id, "%016llx%016llx", static_cast<unsigned long long>(rng_.next()),

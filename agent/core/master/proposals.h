@@ -71,7 +71,6 @@ class Proposals {
   [[nodiscard]] Numbered::value_type begin(Proposal proposal);
   [[nodiscard]] std::optional<Proposal> take(
       std::uint64_t number);  // Returns nothing for a proposal of another master.
-  [[nodiscard]] std::size_t pending() const { return gathered_.size() + in_flight_.size(); }
 
   // Call when a command of this batch has finished. Returns true if it was the last.
   [[nodiscard]] bool count_done(std::uint64_t batch);

@@ -86,7 +86,7 @@ std::vector<Effect> Relays::tick(Instant now) {
     out.push_back(
         refusal_to(late.asked,
                    {Code::Timeout, late.node + " did not answer the coordinator: it is busy or cut "
-                                               "off, or its agent is too old for this request"},
+                                               "off"},
                    "try again, or ask that agent itself"));
     return true;
   });

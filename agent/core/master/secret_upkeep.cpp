@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "agent/core/common_version.h"
 #include "agent/core/master/command_preparation.h"
 
 namespace muster::agent {
@@ -23,8 +22,6 @@ std::optional<CommandBody> SecretUpkeep::step(const ClusterState& state,
     emit_(Notice{Level::Error, "this master " + lacks + ": it leads only while no other can"});
   }
   if (!coordinates || under_way_) return std::nullopt;
-  // A master that is not in the state counts as too old.
-  if (common_version(state, electorate.masters()).version < kRelease0_9) return std::nullopt;
   std::optional<CommandBody> next = next_upkeep(state, electorate);
   under_way_ = next.has_value();
   return next;

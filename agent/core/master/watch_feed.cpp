@@ -55,14 +55,12 @@ StreamId WatchFeed::choose_worker(const ClusterState& state, const AgentSessions
   const NodeRecord* oldest = nullptr;
   for (const auto& [name, node] : state.nodes) {
     const bool is_revoked = options_.secured && !state.certificates.contains(name);
-    if (name == self_ || node.state != NodeState::Alive || node.cut_off || is_revoked ||
-        node.info.state_version < kRelease0_12)
-      continue;
+    if (name == self_ || node.state != NodeState::Alive || node.cut_off || is_revoked) continue;
     if (oldest == nullptr || node.since < oldest->since) oldest = &node;
   }
   // No other worker stands in while this one reconnects.
   const AgentSession* agent = oldest == nullptr ? nullptr : sessions.of_node(oldest->info.name);
-  if (agent == nullptr || !agent->admitted || agent->info.state_version < kRelease0_12) return 0;
+  if (agent == nullptr || !agent->admitted) return 0;
   return sessions.stream_of(agent->node);
 }
 

@@ -5,7 +5,6 @@
 #include "agent/core/common_version.h"
 #include "agent/core/master/command_preparation.h"
 #include "agent/core/master/master.h"
-#include "api/command_kinds.h"
 #include "api/transfer_time.h"
 
 namespace muster::agent {
@@ -41,8 +40,6 @@ void ClientRequests::forward(std::uint64_t id, std::uint64_t request, rpc::Frame
 void ClientRequests::on(const WriteRequested& event, Master* master, Instant now) {
   Command command{event.body, wall_.wall_at(now), event.request_id, event.by};
   command.asked = event.asked;
-  // An older coordinator would ignore the flag and apply the manifest. It refuses this version.
-  if (is_dry_run(command.body)) command.version = version_of(command.body);
   const std::uint64_t id = questions_.next_id();
   rpc::Frame write = rpc::Write{id, std::move(command), event.authorization};
   const Duration timeout = Questions::kPatience + transfer_time(event.request_bytes);

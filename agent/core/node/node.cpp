@@ -202,9 +202,8 @@ void Node::on(const AddressChanged& event, Instant now) {
            : Notice{Level::Warning, address + " is not taken: " + event.why});
 }
 
-// An older coordinator would cut the stream.
 void Node::on(const SamplesTaken& event, Instant /*now*/) {
-  if (session_.registered() && session_.peer_reads() >= kRelease0_9) session_.send(event.readings);
+  if (session_.registered()) session_.send(event.readings);
 }
 
 void Node::on(const RulesEvaluated& event, Instant now) {
@@ -212,9 +211,8 @@ void Node::on(const RulesEvaluated& event, Instant now) {
   if (master_) master_->on_own_rules_evaluated(now);
 }
 
-// An older coordinator would close the stream.
 void Node::on(const RequestsCounted& event, Instant /*now*/) {
-  if (session_.registered() && session_.peer_reads() >= kRelease0_11) session_.send(event.report);
+  if (session_.registered()) session_.send(event.report);
 }
 
 void Node::on(const AgentsConfigUsed& event, Instant now) {
@@ -276,7 +274,7 @@ Instant Node::deadline() const {
   // Asked for after every event: it must not cost more where more agents are connected.
   return std::min(
       {membership_.deadline(), accepted_.deadline(), session_.deadline(), facts_.deadline(),
-       supervisor_.deadline(), health_.deadline(), checks_.deadline(can_report_checks()),
+       supervisor_.deadline(), health_.deadline(), checks_.deadline(session_.registered()),
        reach_.deadline(), directory_.deadline(), probation_.deadline(), reports_.deadline(),
        requests_.deadline(), watcher_.deadline(), shutdown_.deadline(),
        own_address_ ? own_address_->deadline() : kNever, master_ ? master_->deadline() : kNever});

@@ -214,10 +214,6 @@ class Node {
   void announce_move(Instant now);  // of this master
   void join_masters(Instant now);   // in gossip: those that were last known
   void emit(Effect effect);
-  // An older coordinator would cut the stream.
-  [[nodiscard]] bool can_report_checks() const {
-    return session_.registered() && session_.peer_reads() >= kRelease0_10;
-  }
 
   // node_streams.cpp
   void on_peer_frame(StreamId stream, const AcceptedStreams::Peer& peer, const rpc::Frame& frame,
@@ -246,7 +242,7 @@ class Node {
   bool drain_probation();
   void drain_checks(Instant now);
   bool drain_master(Instant now);
-  bool request_drains(Instant now);    // true: instances were told that none will be confirmed
+  void request_drains();
   bool hold_own_address(Instant now);  // false: there was nothing to do
   bool step_shutdown(Instant now);     // likewise
   void on_drain_questions(const DrainQuestions& questions);

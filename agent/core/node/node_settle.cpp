@@ -35,7 +35,7 @@ void Node::settle(Instant now) {
     busy = drain_supervisor(now) || busy;
     busy = drain_probation() || busy;
     busy = drain_session(now) || busy;
-    busy = request_drains(now) || busy;
+    request_drains();
     busy = drain_master(now) || busy;
     busy = hold_own_address(now) || busy;
     busy = step_shutdown(now) || busy;
@@ -177,9 +177,6 @@ bool Node::drain_session(Instant now) {
                 health_.on_registered(now);
                 checks_.on_registered(now);
                 reach_.drop_all();
-                // An older coordinator would not keep the list of nodes up to date.
-                if (session_.peer_reads() < kRelease0_10)
-                  directory_.on_nodes(NodeUpdate{.restart = true}, wall_.wall_at(now));
                 drain_supervisor(now);
                 send_register(now);
                 probation_.on_coordinator(true, now);
@@ -251,7 +248,6 @@ void Node::on_leases(const LeasesAnswered& answered, Instant now) {
   const bool ends = shutdown_.on_leases_answered(answered.sent_at, now);
   for (rpc::LeaseAnswer answer : answered.answers) {
     if (!ends) answer.extension_ms = 0;
-    if (session_.peer_reads() < kRelease0_11) answer.unproven = true;  // it would not say so
     if (answer.instance != 0) supervisor_.on_lease(answer, answered.sent_at, now);
     if (answer.instance == 0 && own_address_)
       own_address_->on_answer(answer, answered.sent_at, now);
@@ -358,10 +354,7 @@ bool Node::drain_probation() {
   std::vector<configuration::ProbationEffect> effects = probation_.take_effects();
   for (configuration::ProbationEffect& effect : effects) {
     std::visit(Overloaded{
-                   [&](AgentsReport& report) {
-                     // An older coordinator would close the stream.
-                     if (session_.peer_reads() >= kRelease0_9) session_.send(std::move(report));
-                   },
+                   [&](AgentsReport& report) { session_.send(std::move(report)); },
                    [&](configuration::ProbationFailed& failed) {
                      emit(Notice{Level::Error, std::move(failed.text)});
                      emit(Measured{kFailures, 1, {{"reason", failed.reason}}});
@@ -379,22 +372,14 @@ void Node::drain_checks(Instant now) {
   for (health::RunCheck& probe : reach_.take_due(now)) emit(std::move(probe));
   if (std::optional<ReachResults> results = reach_.take_results(now))
     session_.send(std::move(*results));
-  if (!can_report_checks()) return;
+  if (!session_.registered()) return;
   for (CheckReports& reports : checks_.take_reports(now)) session_.send(std::move(reports));
 }
 
-bool Node::request_drains(Instant now) {
-  if (!session_.registered()) return false;
-  std::optional<DrainRequests> requests = traffic_.drains.take_requests(supervisor_.drains());
-  if (!requests) return false;
-  if (session_.peer_reads() >= kRelease0_11) {
+void Node::request_drains() {
+  if (!session_.registered()) return;
+  if (std::optional<DrainRequests> requests = traffic_.drains.take_requests(supervisor_.drains()))
     session_.send(std::move(*requests));
-    return false;
-  }
-  DrainsDone unconfirmed;  // an older coordinator would close the stream
-  for (const Drain& drain : requests->items) unconfirmed.items.push_back({drain.id});
-  supervisor_.on_drains_done(unconfirmed, now);
-  return true;
 }
 
 void Node::on_drain_questions(const DrainQuestions& questions) {

@@ -24,13 +24,10 @@ void OwnReports::on(const RulesEvaluated& event) {
   send_alerts();
 }
 
-// Each report is sent only to a coordinator that knows it. An older one would close the stream.
 void OwnReports::send_alerts() {
-  if (!session_.registered() || session_.peer_reads() < kRelease0_9) return;
+  if (!session_.registered()) return;
   if (auto update = alerts_.take_update()) session_.send(std::move(*update));
-  if (idle_rules_.rules != 0 && session_.peer_reads() >= kRelease0_10 &&
-      !std::exchange(idle_rules_sent_, true))
-    session_.send(idle_rules_);
+  if (idle_rules_.rules != 0 && !std::exchange(idle_rules_sent_, true)) session_.send(idle_rules_);
 }
 
 }  // namespace muster::agent

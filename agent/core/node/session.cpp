@@ -198,6 +198,12 @@ void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
                           "give this agent an empty data_dir",
                       true, now);
   }
+  if (reply.here && reply.state_version < kOldestPeer) {
+    effects_.emplace_back(
+        SessionRefused{"coordinator " + peer_ + " is too old for this agent: " + kOldPeerRemedy});
+    effects_.emplace_back(CloseStream{stream_, "too old"});
+    return drop("too old", now + options_.retry_cap, now);
+  }
   masters_.on_accepted();
   on_masters(reply.masters);
   coordinator_ = reply.coordinator;

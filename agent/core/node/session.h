@@ -190,7 +190,7 @@ class Session {
   State state_ = State::Idle;
   StreamId stream_ = 0;  // 0: none
   NodeName peer_;        // at the other end of stream_
-  std::uint32_t peer_reads_ = kRelease0_1;
+  std::uint32_t peer_reads_ = kOldestPeer;
   NodeName coordinator_;
   Duration retry_;
   Duration reply_timeout_;

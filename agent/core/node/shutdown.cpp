@@ -15,8 +15,7 @@ namespace {
 constexpr Duration kMoveTimeout = std::chrono::seconds(45);
 // The time that the election of a new coordinator may take.
 constexpr Duration kElectionWait = std::chrono::seconds(3);
-// The time for the masters to commit a shutdown notice. They cannot if one of them is too old for
-// it.
+// The time for the masters to commit a shutdown notice.
 constexpr Duration kConfirmTimeout = std::chrono::seconds(1);
 constexpr Duration kLeaveTimeout = std::chrono::seconds(10);
 
@@ -28,10 +27,7 @@ std::chrono::seconds time_to_load(const ClusterState& state) {
 
 }  // namespace
 
-bool Shutdown::send_notice() {
-  return session_.peer_reads() >= NodeShutdownNotice::kKind.since &&
-         session_.send(pending_->notice);
-}
+bool Shutdown::send_notice() { return session_.send(pending_->notice); }
 
 void Shutdown::request_leave(const Master* master, Instant now) {
   if (leaving_ || (pending_ && pending_->notice.for_good())) return;
@@ -67,8 +63,7 @@ void Shutdown::on_confirmed(const ShutdownNotice& notice, Instant now) {
   pending_->known = true;
   pending_->by = now + kMoveTimeout;
   if (notice.for_good()) return;
-  const bool extends = session_.wants_leases() && session_.peer_reads() >= kRelease0_10;
-  pending_->by = extends ? now + kConfirmTimeout : now;
+  pending_->by = session_.wants_leases() ? now + kConfirmTimeout : now;
   pending_->extension_asked = now;
   session_.beat_now(now);
 }

@@ -35,7 +35,7 @@ std::optional<WorkloadSpec> working_spec(const ClusterState& state, const Worklo
 bool needs_operator(const ClusterState& state, const WorkloadSpec& spec) {
   const Placements placements = placements_of(state, spec.name);
   return std::ranges::any_of(placements, [&](const Placement* holder) {
-    return spec.group && failover::may_stay_active(state, *holder) &&
+    return spec.group && failover::may_stay_active(*holder) &&
            std::ranges::all_of(placements, [&](const Placement* one) {
              return one->lost || failover::fence_of(state, *holder, *one, placements).kind ==
                                      failover::HolderFence::Kind::None;

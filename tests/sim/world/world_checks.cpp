@@ -142,8 +142,7 @@ std::string World::masters_disagreement() const {
     if (record == state.nodes.end() || record->second.state != NodeState::Alive) {
       return names_[id] + " is not alive to coordinator " + leader;
     }
-    const bool lists = hosts_[id].options.info.state_version >= kRelease0_9;
-    const std::string wrong = lists ? list_disagreement(*hosts_[id].node, state) : "";
+    const std::string wrong = list_disagreement(*hosts_[id].node, state);
     if (!wrong.empty()) return names_[id] + " " + wrong;
     if (const std::string other = config_disagreement(hosts_[id], state); !other.empty())
       return names_[id] + " " + other;

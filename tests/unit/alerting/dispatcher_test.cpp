@@ -1,5 +1,5 @@
-// Tests Dispatcher in cases that the simulator does not reach: masters of an older release, full
-// disks, a stalled coordinator, and forwarding to an Alertmanager.
+// Tests Dispatcher in cases that the simulator does not reach: full disks,
+// a stalled coordinator, and forwarding to an Alertmanager.
 #include "alerting/dispatcher.h"
 
 #include <gtest/gtest.h>
@@ -24,7 +24,7 @@ struct DispatcherTest : testing::Test {
            std::chrono::floor<std::chrono::milliseconds>(now - Instant());
   }
   void elect() {
-    dispatcher.emplace(DeliveryOptions{config}, "n1", state, version, now);
+    dispatcher.emplace(DeliveryOptions{config}, "n1", state, now);
     dispatcher->of_cluster(cluster);
   }
   void elect_with_alertmanager() {
@@ -33,9 +33,8 @@ struct DispatcherTest : testing::Test {
     elect();
   }
   void apply(const CommandBody& body) {
-    ASSERT_LE(kind_of(body).since, version);
     ASSERT_TRUE(failover::apply(state, state.index + 1,
-                                Command{.body = body, .at = wall(), .version = version}));
+                                Command{.body = body, .at = wall(), .version = kStateVersion}));
   }
   void write() {
     const std::vector<CommandBody> bodies = dispatcher->take_commands(now);
@@ -48,7 +47,7 @@ struct DispatcherTest : testing::Test {
     std::string sent;
     for (const Instant end = now + time; now < end; now += 10ms) {
       if (full) dispatcher->continue_without_writes(wall(), now);
-      dispatcher->step(state, version, wall(), now);
+      dispatcher->step(state, wall(), now);
       write();
       if (dispatcher->take_leadership_query(now))
         dispatcher->on_confirmed(leads, now += answer_takes);
@@ -70,7 +69,6 @@ struct DispatcherTest : testing::Test {
 
   Instant now{100s};
   ClusterState state;
-  std::uint32_t version = kStateVersion;
   bool full = false;
   bool leads = true;
   bool answers = true;  // whether receivers respond
@@ -93,7 +91,7 @@ TEST_F(DispatcherTest, ManySilencesAreMatchedInSlicesBeforeAnythingIsSent) {
     state.silences[std::to_string(i)] = {{matcher}, wall(), wall() + 1h, "", ""};
     cluster.push_back({{{"alertname", i == 0 ? "A" : "B" + std::to_string(i)}}, {}, wall()});
   }
-  dispatcher.emplace(options, "n1", state, version, now);
+  dispatcher.emplace(options, "n1", state, now);
   dispatcher->of_cluster(cluster);
   std::string sent;
   for (int step = 0; step < 1500; ++step) {
@@ -114,36 +112,20 @@ TEST_F(DispatcherTest, AnAlertThatOutlastsItsSilenceIsSentAgain) {
   EXPECT_EQ(during(20s), "+A");
 }
 
-TEST_F(DispatcherTest, UsesTheLegacyFormatForAnOldMasterAndRepeatsNothingAfterTheUpgrade) {
-  version = 3;
+// The release 0.1 stored only whether all receivers of an alert were notified.
+TEST_F(DispatcherTest, AnAlertThatTheFirstReleaseHasNotifiedIsOnlyResolved) {
   cluster = {{{{"alertname", "NodeFailed"}}, {}, wall()}};
+  AlertRecord stored = record_of(cluster.front());
+  stored.notified_at = wall();
+  ASSERT_TRUE(failover::apply(state, 1, Command{AlertFiring{fingerprint(stored.labels), stored}}));
   elect();
   node_reports("n2", {"A"});
-  EXPECT_EQ(during(2s), "+NodeFailed");
-  EXPECT_NE(state.alerts.begin()->second.notified_at, WallTime{});
-  elect();
-  node_reports("n2", {"A"});
-  EXPECT_EQ(during(9s), "");
-  version = kStateVersion;
   EXPECT_EQ(during(9s), "+A");
   elect();
   EXPECT_EQ(during(9s), "");
   dispatcher->of_cluster({});
   EXPECT_EQ(during(9s), "-NodeFailed");
   EXPECT_EQ(state.alerts.size(), 1U);
-}
-
-TEST_F(DispatcherTest, WithAnOldMasterTheNextCoordinatorSendsResolvedToEscalationReceivers) {
-  version = 3;
-  config = webhooks_to({"ops", "boss"});
-  config->route.receivers = {0};
-  config->route.escalate = {{5s, 1}};
-  cluster = {{{{"alertname", "NodeFailed"}}, {}, wall()}};
-  elect();
-  EXPECT_EQ(during(9s), "+NodeFailed+NodeFailed");
-  cluster.clear();
-  elect();
-  EXPECT_EQ(during(9s), "-NodeFailed-NodeFailed");
 }
 
 TEST_F(DispatcherTest, AnAlertThatResolvesAndRefiresDuringItsAnnouncementIsAnnouncedAgain) {
@@ -157,7 +139,7 @@ TEST_F(DispatcherTest, AnAlertThatResolvesAndRefiresDuringItsAnnouncementIsAnnou
   post(begun + 1h);
   std::vector<CommandBody> announcement;
   for (const Instant end = now + 9s; announcement.empty() && now < end; now += 10ms) {
-    dispatcher->step(state, version, wall(), now);
+    dispatcher->step(state, wall(), now);
     announcement = dispatcher->take_commands(now);
   }
   ASSERT_EQ(announcement.size(), 1U);
@@ -241,7 +223,7 @@ TEST_F(DispatcherTest, AfterAPauseNothingIsSentUntilAQuorumHasAnswered) {
   while (state.alerts.empty() || state.alerts.begin()->second.notifications.empty())
     ASSERT_EQ(during(10ms), "");
   now += 5s;
-  dispatcher->step(state, version, wall(), now);
+  dispatcher->step(state, wall(), now);
   EXPECT_TRUE(dispatcher->take_deliveries().empty());
   EXPECT_EQ(during(1s), "+A");
 }
@@ -317,7 +299,7 @@ TEST_F(DispatcherTest, ARenewedPostedAlertIsForwardedImmediately) {
                             .starts_at = begun,
                             .ends_at = begun + end}}};
     EXPECT_TRUE(failover::apply(state, state.index + 1,
-                                Command{.body = post, .at = wall(), .version = version}));
+                                Command{.body = post, .at = wall(), .version = kStateVersion}));
     return during(1s);
   };
   EXPECT_EQ(posted_until(10s), "+A");

@@ -60,6 +60,7 @@ struct PipelineTest : testing::Test {
     for (const Alert& alert : alerts) {
       ended.erase(id_of(alert));
       pipeline->put(id_of(alert), alert);
+      last_put.insert_or_assign(id_of(alert), alert);
     }
     for (const std::string& id : ended) pipeline->end(id, wall(), now);
     tick();
@@ -116,7 +117,7 @@ struct PipelineTest : testing::Test {
     if (note.what == NotificationStep::Failed) return;
     for (const std::string& id : note.fingerprints) {
       if (!replicated.contains(id) && note.what == NotificationStep::Finished) continue;
-      if (!replicated.contains(id)) replicated[id] = pipeline->legacy_record(id).value();
+      if (!replicated.contains(id)) replicated[id] = record_of(last_put.at(id));
       replicated[id].source = AlertSource::Cluster;
       std::vector<NotificationRecord>& all = replicated[id].notifications;
       const auto same = [&](const NotificationRecord& one) { return one.flow == note.flow; };
@@ -150,6 +151,7 @@ struct PipelineTest : testing::Test {
   std::vector<Note> notes;
   std::optional<Pipeline> pipeline;
   std::vector<Deliver> sent;
+  std::map<std::string, Alert> last_put;
   std::map<std::string, AlertRecord> replicated;  // as ClusterState.alerts would be
 };
 

@@ -96,9 +96,8 @@ TEST(Api, StatusNamesTheCoordinatorAndCountsWhatThereIs) {
 
 TEST(Api, TheStatusNamesLivingNodesThatTakeWorkloadsAndHaveNoSecondFencer) {
   Cluster cluster;
-  for (const char* name : {"bare", "dog", "kept", "idle", "dead"}) {
-    cluster.node(name).info.state_version = kStateVersion;
-  }
+  for (const char* name : {"bare", "dog", "kept", "idle", "dead"}) cluster.node(name);
+  cluster.state.nodes["n2"].info.fencers = {"systemd"};
   cluster.state.nodes["dog"].info.fencers = {"watchdog"};
   cluster.state.nodes["kept"].info.fencers = {"keeper"};
   cluster.state.nodes["idle"].info.takes_workloads = false;

@@ -4,7 +4,6 @@
 
 #include "base/ids.h"
 #include "base/model/workload.h"
-#include "base/state_version.h"
 
 namespace muster {
 namespace {
@@ -32,15 +31,6 @@ TEST(Hosts, AnIpv6ClientIsIdentifiedByItsNetwork) {
   EXPECT_EQ(client_of("fd00:0:0:1:a:b:c:d"), "fd00:0:0:1::/64");
   EXPECT_EQ(client_of("fe80::7%eth0"), "fe80::/64");
   EXPECT_EQ(client_of("10.0.0.1"), "10.0.0.1");
-}
-
-TEST(Hosts, AWorkloadWithAnIpv6AddressNeedsANewerAgent) {
-  WorkloadSpec published;
-  published.ports = {"[::1]:8080:80"};
-  EXPECT_EQ(read_since(published), kRelease0_9);
-  WorkloadSpec probed;
-  probed.readiness.emplace().host = "::1";
-  EXPECT_EQ(read_since(probed), kRelease0_9);
 }
 
 }  // namespace

@@ -47,28 +47,6 @@ TEST_F(PlacementTest, EveryRejectionSaysItsReason) {
   EXPECT_EQ(why_not("n1", web), "it is left");
 }
 
-TEST_F(PlacementTest, AnAgentThatWouldNotReadAProbeGetsNoCopyWithIt) {
-  node("n1");
-  NodeInfo info = state.nodes.at("n1").info;
-  info.version = "0.1.0";
-  info.state_version = 3;
-  ASSERT_TRUE(put(NodeUp{info}));
-  WorkloadSpec web = spec("web", 1);
-  web.liveness.emplace();
-  EXPECT_EQ(why_not("n1", web), "");
-  for (const auto& change : std::vector<std::function<void(WorkloadSpec&)>>{
-           [](WorkloadSpec& one) { one.startup.emplace(); },
-           [](WorkloadSpec& one) { one.liveness->kind = ProbeKind::Grpc; },
-           [](WorkloadSpec& one) { one.liveness->termination_grace = std::chrono::seconds(1); }}) {
-    WorkloadSpec changed = web;
-    change(changed);
-    EXPECT_EQ(why_not("n1", changed),
-              "it runs muster 0.1.0, which does not know all of its settings");
-    changed.on_every_node = true;
-    EXPECT_EQ(wanted_copies(state, changed), 0U);
-  }
-}
-
 TEST_F(PlacementTest, ANodeThatTakesNoWorkloadsGetsNone) {
   node("n1");
   NodeInfo info = state.nodes.at("n1").info;

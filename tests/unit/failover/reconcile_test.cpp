@@ -158,7 +158,6 @@ TEST_F(ReconcileTest, AReadyCopyStaysSoUntilTheProbeOfItsNewAgentSaysOtherwise) 
   adopted.why = kAdopted;
   EXPECT_TRUE(news(state, "n1", {adopted}).empty());
 
-  state.version = kRelease0_11;
   InstanceStatus paused = adopted;
   paused.paused = ready.paused = true;
   EXPECT_EQ(news(state, "n1", {paused}), std::vector{ready});

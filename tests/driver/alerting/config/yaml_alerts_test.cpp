@@ -11,18 +11,12 @@ std::string with_receiver(const std::string& keys) {
   return "route: {receiver: a}\nreceivers: [{name: a, " + keys + "}]\n";
 }
 
-std::string new_feature_in(const std::string& text) {
-  const auto config = read_alerting_config(text, {});
-  EXPECT_TRUE(config) << text << config.error().text;
-  return config ? (*config)->first_new_feature : "";
-}
-
 std::string error_in(const std::string& text) {
   const auto config = read_alerting_config(text, {});
   return config ? "" : config.error().text;
 }
 
-TEST(YamlAlerts, FeaturesThatStateVersion10ReadsAreNotMarkedAsNew) {
+TEST(YamlAlerts, AcceptsMustacheTemplatesAndEmptyValues) {
   for (const char* keys :
        {"slack_configs: [{api_url: 'http://a', text: '{{#alerts}}{{labels.x}}{{/alerts}}', footer: "
         "''}]",
@@ -30,11 +24,11 @@ TEST(YamlAlerts, FeaturesThatStateVersion10ReadsAreNotMarkedAsNew) {
         "telegram_configs: [{bot_token: t, chat_id: 1, parse_mode: ''}]",
         "email_configs: [{to: 'a@b, C <c@b>', from: a@b, smarthost: 'b:25', tls_config: {ca_file: "
         "/c}}]"}) {
-    EXPECT_EQ(new_feature_in(with_receiver(keys)), "") << keys;
+    EXPECT_EQ(error_in(with_receiver(keys)), "") << keys;
   }
 }
 
-TEST(YamlAlerts, FeaturesThatStateVersion10RefusesAreMarkedAsNew) {
+TEST(YamlAlerts, AcceptsTheFormsThatAlertmanagerAccepts) {
   for (const char* keys :
        {"slack_configs: [{api_url: 'http://a', text: '{{ .Status }}'}]",
         "slack_configs: [{api_url: 'http://a', text: }]",
@@ -52,11 +46,11 @@ TEST(YamlAlerts, FeaturesThatStateVersion10RefusesAreMarkedAsNew) {
         "email_configs: [{to: a@b, from: a@b, smarthost: 'b:25', auth_password: ''}]",
         "email_configs: [{to: a@b, from: a@b, smarthost: 'b:25', auth_username: u}]",
         "email_configs: [{to: a@b, from: a@b, smarthost: 'b:25', headers: {To: c@b}}]"}) {
-    EXPECT_NE(new_feature_in(with_receiver(keys)), "") << keys;
+    EXPECT_EQ(error_in(with_receiver(keys)), "") << keys;
   }
   for (const char* text : {"templates: []", "global: {http_config: {}}", "mute_time_intervals: []",
                            "global: {resolve_timeout: 1y}", "rules: []\n---\ntemplate_files:\n"}) {
-    EXPECT_NE(new_feature_in(text), "") << text;
+    EXPECT_EQ(error_in(text), "") << text;
   }
 }
 

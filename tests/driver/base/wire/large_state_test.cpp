@@ -17,13 +17,13 @@ testing::AssertionResult survives_round_trip(const ClusterState& state) {
 
 TEST(LargeState, LoadsMoreWorkloadsAndInstancesThanEarlierReleasesCould) {
   ClusterState state;
-  for (std::size_t i = 0; i <= kWorkloadsMaxOfOlderMasters; ++i) {
+  for (std::size_t i = 0; i <= 20'000; ++i) {
     const std::string name = "w" + std::to_string(i);
     state.workloads[name].spec.name = name;
     state.revisions[name];
     state.jobs[name];
   }
-  for (InstanceId id = 1; id <= kPlacementsMaxOfOlderMasters + 1; ++id) {
+  for (InstanceId id = 1; id <= 100'001; ++id) {
     Placement& placement = state.placements[id];
     placement.workload = placement.node = "w1";
   }

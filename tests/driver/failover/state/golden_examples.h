@@ -391,6 +391,7 @@ class Examples {
     NodeInfo node;
     node.name = "n20";
     node.rpc = {"10.0.0.20", 7947};
+    node.state_version = kRelease0_1;
     add(NodeUp{node}, {}, {}, 0, kRelease0_10);
     add(SetConditions{"n20", {{ConditionKind::Interface, "the link of eth1 is down", "eth1"}}}, {},
         {}, 0, kRelease0_10);

@@ -2,7 +2,6 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_text.h"
-#include "base/state_version.h"
 #include "workloads/spec/probe_json.h"
 #include "workloads/spec/workload_json.h"
 #include "workloads/spec/yaml_workload.h"
@@ -52,7 +51,6 @@ TEST(YamlCheck, AHostMayHaveUnderscoresAndAFinalDot) {
     for (const std::string& probe : probes_of(host)) {
       const auto parsed = check_with(probe);
       ASSERT_TRUE(parsed) << parsed.error().text;
-      EXPECT_EQ(read_since(parsed->checks.at(0)), kRelease0_12) << probe;
     }
   }
   for (const char* host : {".", "a..", ".a", "a-.", "10.0.0.1."}) {
@@ -96,7 +94,6 @@ TEST(YamlCheck, AWorkloadWithOnlyAProbeHasNoDriver) {
   const auto read = parse_workloads("name: w\nport: 80\nreadiness: {tls: {warnDays: 3}}", "f");
   ASSERT_TRUE(read) << read.error().text;
   EXPECT_EQ(read->at(0).driver, kNoDriver);
-  EXPECT_EQ(read_since(read->at(0)), kRelease0_10);
   EXPECT_EQ(parse_workloads(write_json(to_json(read->at(0))), "json"), read);
   EXPECT_FALSE(
       parse_workloads("name: w\nport: 80\nexclusive: true\nreadiness: {tcpSocket: {}}", "f"));

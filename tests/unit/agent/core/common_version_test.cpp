@@ -24,53 +24,42 @@ TEST_F(Masters, OfTheSameReleaseReadAllCommands) {
   EXPECT_EQ(common.version, kStateVersion);
   EXPECT_EQ(common.oldest, "");
   EXPECT_TRUE(check_readable(RestartWorkload{"web"}, common));
-  EXPECT_EQ(version_for(StopWorkload{"web"}, common.version), kStateVersion);
 }
 
-TEST_F(Masters, TheErrorNamesAMasterThatIsTooOld) {
-  runs("n2", kRelease0_1, "0.1.0");
-  runs("w1", kRelease0_1, "0.1.0");  // not a master, so it reads no log
+TEST_F(Masters, TheOldestDecides) {
+  runs("w1", kOldestPeer, "0.12.0");  // not a master, so it reads no log
+  EXPECT_EQ(common_version(state, kMasters).version, kStateVersion);
+  runs("n2", kOldestPeer, "0.12.0");
   const CommonVersion common = common_version(state, kMasters);
-  EXPECT_EQ(common.version, kRelease0_1);
-  const Status status = check_readable(RestartWorkload{"web"}, common);
-  ASSERT_FALSE(status);
-  EXPECT_EQ(status.error().code, Code::Conflict);
-  EXPECT_NE(status.error().text.find("master n2 runs muster 0.1.0"), std::string::npos)
-      << status.error().text;
-}
-
-TEST_F(Masters, TheErrorNamesAMasterThatIsTooOldForConfigSets) {
-  runs("n2", kRelease0_1, "0.1.0");
-  for (const CommandBody& body : {CommandBody(PutConfig{"web"}), CommandBody(PutSecret{"db"})}) {
-    const Error error = check_readable(body, common_version(state, kMasters)).error();
-    EXPECT_NE(error.text.find("master n2 runs muster 0.1.0"), std::string::npos) << error.text;
-  }
+  EXPECT_EQ(common.version, kOldestPeer);
+  EXPECT_EQ(common.oldest, "n2");
+  EXPECT_EQ(common.runs, "0.12.0");
 }
 
 // Such a master may have been down since before the others were upgraded.
-TEST_F(Masters, AMasterThatIsNotInTheStateCountsAsTooOld) {
+TEST_F(Masters, AMasterThatIsNotInTheStateCountsAsTheOldestThatReadsTheLog) {
   state.nodes.erase("n3");
-  const Status status = check_readable(ForgetNode{"w1"}, common_version(state, kMasters));
+  EXPECT_EQ(common_version(state, kMasters).version, kOldestPeer);
+  state.version = kStateVersion;
+  EXPECT_EQ(common_version(state, kMasters).version, kStateVersion);
+}
+
+TEST_F(Masters, TheRecordsInAnEarlierReleasesDataLowerNothing) {
+  state.version = kRelease0_1;
+  for (const auto& [name, address] : kMasters) runs(name, kRelease0_1, "0.1.0");
+  EXPECT_EQ(common_version(state, kMasters).version, kOldestPeer);
+}
+
+TEST_F(Masters, TheErrorNamesAMasterThatIsTooOld) {
+  CommonVersion common{RestartWorkload::kKind.since - 1, "n2", "0.11.0"};
+  const Status status = check_readable(RestartWorkload{"web"}, common);
   ASSERT_FALSE(status);
-  EXPECT_NE(status.error().text.find("master n3 has not registered yet"), std::string::npos);
-}
-
-TEST_F(Masters, OlderFormsAreWrittenForOlderMasters) {
-  EXPECT_EQ(version_for(PutWorkload{}, kRelease0_1), kCommandVersion);
-  EXPECT_EQ(version_for(RevokeUserCertificates{}, kRelease0_1), kRelease0_1);
-  EXPECT_EQ(version_for(PutWorkload{}, kRelease0_9 - 1), kCommandVersion) << "no release";
-  EXPECT_EQ(version_for(PutWorkload{}, kRelease0_9), kRelease0_9);
-}
-
-// Older masters know the command PutSilence, but not a matcher with a regular expression.
-TEST_F(Masters, ASilenceWithARegularExpressionNeedsNewerMasters) {
-  runs("n1", kRelease0_1, "0.1.0");
-  const CommonVersion common = common_version(state, kMasters);
-  PutSilence put{"s1",
-                 {.matchers = {{"node", MatchKind::Like, "w*"}}, .created_by = {}, .comment = {}}};
-  EXPECT_TRUE(check_readable(put, common));
-  put.silence.matchers.push_back({"zone", MatchKind::NotRegex, "a|b"});
-  EXPECT_FALSE(check_readable(put, common));
+  EXPECT_EQ(status.error().code, Code::Conflict);
+  EXPECT_TRUE(status.error().text.contains("master n2 runs muster 0.11.0")) << status.error().text;
+  common.runs.clear();
+  EXPECT_TRUE(check_readable(RestartWorkload{"web"}, common)
+                  .error()
+                  .text.contains("master n2 has not registered yet"));
 }
 
 }  // namespace

@@ -4,34 +4,9 @@
 
 #include "base/model/check.h"
 #include "base/model/workload.h"
-#include "base/state_version.h"
 
 namespace muster {
 namespace {
-
-TEST(ProbeKinds, AKindSetsTheVersionOfItsWorkloadAndCheck) {
-  for (const ProbeTraits& row : probe_kinds()) {
-    WorkloadSpec workload;
-    workload.readiness.emplace().kind = row.kind;
-    EXPECT_EQ(read_since(workload), row.since) << row.name;
-    CheckSpec check;
-    check.probe.kind = row.kind;
-    EXPECT_EQ(read_since(check), std::max(row.since, kRelease0_10)) << row.name;
-  }
-}
-
-TEST(ProbeKinds, ASettingMayNeedANewerVersionThanTheKind) {
-  ProbeSpec probe;
-  probe.host = "::1";
-  EXPECT_EQ(read_since(probe), kRelease0_9);
-  ProbeOptions options;
-  options.tls = true;
-  probe.options = options;
-  EXPECT_EQ(read_since(probe), kRelease0_10);
-  options.ip_family = "ipv6";
-  probe.options = options;
-  EXPECT_EQ(read_since(probe), kRelease0_11);
-}
 
 TEST(ProbeKinds, EachKindNamesItsTarget) {
   ProbeSpec probe;

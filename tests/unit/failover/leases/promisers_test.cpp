@@ -67,7 +67,7 @@ TEST_F(PromisersTest, AForgottenStandbyProvesNothing) {
   ASSERT_TRUE(put(ForgetNode{"n2"}));
   ASSERT_TRUE(put(ForgetInstance{2, "its node left"}));
   update();
-  EXPECT_TRUE(may_stay_active(state, holder()));
+  EXPECT_TRUE(may_stay_active(holder()));
   EXPECT_EQ(fence_for(3), Fence::None);
 }
 
@@ -109,17 +109,6 @@ TEST_F(PromisersTest, EvidenceIsDroppedOnceTheHolderNoLongerNeedsThatPromise) {
   EXPECT_EQ(fence_for(4), Fence::None);
 }
 
-TEST_F(PromisersTest, AnOlderHolderKeepsEveryInstanceOnRecord) {
-  state.nodes["n1"].info.state_version = kRelease0_10;
-  ASSERT_TRUE(put(NodeFailed{"n2", "silent"}));
-  place("n3");
-  update();
-  state.placements[1].status.newest_peer = 3;
-  update();
-  EXPECT_EQ(asked(), (Ids{2, 3}));
-  EXPECT_EQ(fence_for(3), Fence::Successor);
-}
-
 TEST_F(PromisersTest, TheRemovalOfAPossibleHoldersNodeWaitsForTheOperator) {
   lose_both();
   for (const char* name : {"n1", "n2"}) ASSERT_TRUE(put(RetireNode{name, "", 1s}));
@@ -131,7 +120,7 @@ TEST_F(PromisersTest, AfterARestoreEveryMemberMayBeActiveAndHasANewToken) {
   EXPECT_TRUE(begun.workloads.at("db").holder_unknown);
   for (const auto& [id, member] : begun.placements) {
     EXPECT_FALSE(member.active);
-    EXPECT_TRUE(may_stay_active(begun, member));
+    EXPECT_TRUE(may_stay_active(member));
     EXPECT_GT(member.token, kTokensAhead.ahead);
   }
 }
@@ -157,7 +146,7 @@ TEST_F(PromisersTest, AStandbyThatWasForgottenBeforeTheUpgradeProvesNothing) {
   state.placements[1].promisers = {};
   ASSERT_TRUE(put(ForgetInstance{2, "its node left"}));
   lose_both();
-  EXPECT_TRUE(may_stay_active(state, holder()));
+  EXPECT_TRUE(may_stay_active(holder()));
   EXPECT_EQ(fence_for(3), Fence::None);
 }
 

@@ -112,7 +112,7 @@ TEST_F(RandomEventsTest, AReusedPlannerPlansLikeAFreshOne) {
     context.brakes.moves_per_minute = seed % 3 == 0 ? 2 : 0;
     run_random_events(seed, [&] {
       if (rng.chance(2))
-        context.version = context.version == kStateVersion ? kRelease0_1 : kStateVersion;
+        context.version = context.version == kStateVersion ? kOldestPeer : kStateVersion;
       Plan fresh = plan(state, wall, context);
       const Plan followed = kept.plan(state, wall, context);
       EXPECT_EQ(followed.waits, fresh.waits);

@@ -29,20 +29,9 @@ TEST_F(AssignmentListTest, InstancesWithTheirOwnPortsShareOneSpec) {
   run(big);
   const std::vector<rpc::Assignment> items = assignments_for(state, "n1");
   ASSERT_EQ(items.size(), 80U);
-  const std::vector<rpc::Assignment> packed = pack_assignments(items, kStateVersion);
+  const std::vector<rpc::Assignment> packed = pack_assignments(items);
   EXPECT_LT(spec_bytes(packed), 1'000'000U);
   EXPECT_TRUE(unpack_assignments({1, packed}).value().items == items);
-}
-
-TEST_F(AssignmentListTest, AnOlderAgentGetsCompleteSpecsAndOnlyAsManyAsFit) {
-  NodeInfo older = info("n1");
-  older.state_version = kRelease0_9;
-  now(NodeUp{older});
-  run(large("big", 80));
-  const std::vector<rpc::Assignment> items = assignments_for(state, "n1");
-  EXPECT_EQ(items.size(), 36U);
-  EXPECT_TRUE(pack_assignments(items, older.state_version) == items);
-  EXPECT_TRUE(obstacle("big").starts_with("n1: the specs of its instances would exceed 32 MiB"));
 }
 
 TEST_F(AssignmentListTest, ANodeTakesOnlyAsManyDifferentSpecsAsFit) {
@@ -73,7 +62,7 @@ TEST_F(AssignmentListTest, IfAnOldStateExceedsTheLimitsTheOldestInstancesAreSent
     items.push_back({id, id, 1, Wanted::Run, large("big" + std::to_string(id), 1)});
   items.back().wanted = Wanted::Stop;
   items.push_back({81, 81, 1, Wanted::Run, spec("small", 1)});
-  const std::vector<rpc::Assignment> packed = pack_assignments(items, kStateVersion);
+  const std::vector<rpc::Assignment> packed = pack_assignments(items);
   EXPECT_LT(spec_bytes(packed), rpc::kFrameBytesMax);
   ASSERT_EQ(packed.size(), 71U);
   EXPECT_EQ(packed[68].instance, 69U);

@@ -133,14 +133,6 @@ TEST_F(BrakeTest, IsReleasedAfterADelayWhenEnoughNodesHaveReturned) {
   EXPECT_TRUE(plans_nothing());
 }
 
-TEST_F(BrakeTest, IsDisabledWithOlderMasters) {
-  context.version = kRelease0_1;
-  context.suspected = {"n4"};
-  fail_all({"n1", "n2", "n3"});
-  EXPECT_EQ(moved(), 3U);
-  EXPECT_FALSE(state.brake);
-}
-
 TEST_F(BrakeTest, SettingTheClockBackPreventsNeitherEngagingNorReleasing) {
   wall += 24h;
   engage();

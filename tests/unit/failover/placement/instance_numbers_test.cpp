@@ -53,12 +53,6 @@ TEST_F(InstanceNumbers, HaveNoGapsAfterARolloutOrAChangeOfTheCount) {
   }
 }
 
-TEST_F(InstanceNumbers, AreNotAssignedWithAnOlderMaster) {
-  context.version = kRelease0_9;
-  run(ring);
-  EXPECT_EQ(indexes(), (Indexes{99, 99, 99}));
-}
-
 TEST_F(InstanceNumbers, EachNamedPortIsHeldOnce) {
   ring.replicas = 5;
   ring.auto_port = true;

@@ -80,14 +80,5 @@ TEST_F(OccupancyTest, ANodeThatAConstraintHasRuledOutIsChosenOnceItMeetsIt) {
   }
 }
 
-TEST_F(OccupancyTest, NoInstanceIsWantedOnANodeThatIsTooOldForItsHook) {
-  node("n1");
-  WorkloadSpec beacon = spec("beacon", 1);
-  beacon.on_every_node = true;
-  EXPECT_EQ(wanted_copies(state, beacon), 1U);
-  beacon.pre_stop = {"/bin/drain"};
-  EXPECT_EQ(wanted_copies(state, beacon), 0U);
-}
-
 }  // namespace
 }  // namespace muster::failover

@@ -384,7 +384,7 @@ TEST_F(PlacementPreferencesTest, MostInstancesOfALargeDeploymentNameOnlyTheNextB
   EXPECT_EQ(placed[50].grounds.size(), 9U) << "the first instance of each workload has them all";
 }
 
-TEST_F(PlacementPreferencesTest, TheGroundsAreBoundedAndNotForOlderMasters) {
+TEST_F(PlacementPreferencesTest, TheGroundsAreBounded) {
   nodes(1000);
   fails("n7");
   now(PutWorkload{spec("web", 1)});
@@ -392,8 +392,6 @@ TEST_F(PlacementPreferencesTest, TheGroundsAreBoundedAndNotForOlderMasters) {
   ASSERT_EQ(grounds.size(), 9U);
   EXPECT_EQ(grounds[7], "n7: it is failed");
   EXPECT_EQ(grounds[8], "and 991 more");
-  context.version = kRelease0_1;
-  EXPECT_EQ(decided<PlaceInstance>().at(0).grounds, Names{});
 }
 
 }  // namespace

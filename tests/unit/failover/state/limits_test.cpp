@@ -114,28 +114,5 @@ TEST_F(LimitsTest, ASmallerDecisionLogDropsTheOldestAtOnce) {
   EXPECT_EQ(state.decisions.size(), kept);
 }
 
-TEST_F(LimitsTest, WithAnOlderMasterTheStateIsLimitedToWhatItCanLoad) {
-  rules = kRelease0_9;
-  store_many(kWorkloadsMaxOfOlderMasters - 1, spec("w", 0));
-  EXPECT_TRUE(check_limits_of_older_masters(state, PutWorkload{spec("last", 0)}, 0));
-  EXPECT_FALSE(check_limits_of_older_masters(state, PutWorkload{spec("last", 0)}, 1));
-  EXPECT_TRUE(check_limits_of_older_masters(state, PutWorkload{spec("w1", 1)}, 1));
-
-  state.workloads.clear();
-  node("n1");
-  for (InstanceId id = 1; id < kPlacementsMaxOfOlderMasters; ++id) {
-    Placement& ended = state.placements[state.next_instance++];
-    ended.instance = id;
-    ended.workload = ended.node = "gone";
-    ended.status.phase = Phase::Done;
-  }
-  ASSERT_TRUE(put(PutWorkload{spec("web", 2)}));
-  step();
-  EXPECT_EQ(copies("web").size(), 1U);
-  EXPECT_EQ(state.unplaceable.at("web").at(0),
-            "n1: the cluster has 100000 instances on record, which is the limit until every master "
-            "is upgraded");
-}
-
 }  // namespace
 }  // namespace muster::failover

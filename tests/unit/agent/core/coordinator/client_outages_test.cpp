@@ -49,7 +49,7 @@ struct ClientOutagesTest : testing::Test {
       const OutageFinder::Evidence evidence{
           wall(), never, never, never, [](const NodeName&) { return 0ms; }, never, "prod"};
       for (const CommandBody& command :
-           term.finder.take_changes(state, state, kStateVersion, term.clients, evidence)) {
+           term.finder.take_changes(state, state, term.clients, evidence)) {
         for (const auto& found : get_if<RecordOutages>(&command)->found)
           state.outages[found.workload].merge(found.outages, kOutagesMax);
       }

@@ -49,7 +49,7 @@ TEST_F(CoordinatorForgets, AChangeOfForgetAfterAppliesAtOnce) {
 }
 
 TEST_F(CoordinatorForgets, ACommandThatAMasterCannotReadWaitsForItsUpgrade) {
-  coordinator.write_for(kRelease0_1);
+  coordinator.write_for(ForgetNode::kKind.since - 1);
   settle_at(WallTime{73h});
   EXPECT_TRUE(state.nodes.contains("n2"));
   coordinator.write_for(kStateVersion);
@@ -57,12 +57,8 @@ TEST_F(CoordinatorForgets, ACommandThatAMasterCannotReadWaitsForItsUpgrade) {
   EXPECT_FALSE(state.nodes.contains("n2"));
 }
 
-TEST_F(CoordinatorForgets, TheDecisionLogIsResizedOnceAllMastersAreUpgraded) {
-  coordinator.write_for(kRelease0_9);
+TEST_F(CoordinatorForgets, TheDecisionLogIsResized) {
   coordinator.set_decision_log_size(kDecisionLogSizeMin);
-  settle_at(WallTime{1h});
-  EXPECT_EQ(state.decision_log_size, kDefaultDecisionLogSize);
-  coordinator.write_for(kStateVersion);
   settle_at(WallTime{1h});
   EXPECT_EQ(state.decision_log_size, kDecisionLogSizeMin);
 }
@@ -72,9 +68,10 @@ TEST_F(CoordinatorForgets, AnAgentThatCannotReadTheStateCannotBecomeAMaster) {
   coordinator.on_agent(3, "n3", now);
   rpc::Register made = registration("n3");
   made.info.master = true;
+  made.info.state_version = kOldestPeer;
   coordinator.on_register(3, made, now);
-  state.version = kRelease0_1;
-  coordinator.write_for(kRelease0_1);
+  state.version = kOldestPeer;
+  coordinator.write_for(kOldestPeer);
   coordinator.on_state(state);
   settle();
   EXPECT_EQ(coordinator.candidates().count("n3"), 1U);
@@ -85,30 +82,29 @@ TEST_F(CoordinatorForgets, AnAgentThatCannotReadTheStateCannotBecomeAMaster) {
   EXPECT_TRUE(coordinator.candidates().empty());
 }
 
-TEST_F(CoordinatorForgets, TheSizeOfAServiceRangeIsStoredOnceAllMastersReadIt) {
-  state.version = kRelease0_9;
-  coordinator.write_for(kRelease0_9);
+TEST_F(CoordinatorForgets, AnAgentOfAnEarlierReleaseIsRefusedWithTheReleaseToGoThrough) {
   see("n3");
   coordinator.on_agent(3, "n3", now);
   rpc::Register made = registration("n3");
-  made.info.service_ips = 14;
+  made.info.version = "0.11.0";
+  made.info.state_version = kRelease0_11;
   coordinator.on_register(3, made, now);
   settle();
-  EXPECT_EQ(state.nodes.at("n3").info.service_ips, 0U);
-  coordinator.write_for(kRelease0_10);
-  coordinator.on_state(state);
-  settle();
-  EXPECT_EQ(state.nodes.at("n3").info.service_ips, 14U);
+  EXPECT_FALSE(state.nodes.contains("n3"));
+  const std::vector<rpc::HelloReply> replies = sent<rpc::HelloReply>(3);
+  ASSERT_FALSE(replies.empty());
+  EXPECT_TRUE(replies.back().refused);
+  EXPECT_EQ(replies.back().why,
+            "it runs muster 0.11.0, which is too old for this cluster: upgrade every node to 0.12 first");
 }
 
 TEST_F(CoordinatorForgets, CommandsAreWrittenInTheVersionThatAllMastersRead) {
-  for (const std::uint32_t reads : {kRelease0_1, kStateVersion}) {
+  for (const std::uint32_t reads : {kOldestPeer, kStateVersion}) {
     coordinator.write_for(reads);
     coordinator.note(NodeSuspected{"n2", "silent"});
     const auto batch = step();
     ASSERT_TRUE(batch);
-    const std::uint32_t written = reads == kStateVersion ? kStateVersion : kCommandVersion;
-    for (const Command& command : batch->commands) EXPECT_EQ(command.version, written);
+    for (const Command& command : batch->commands) EXPECT_EQ(command.version, reads);
     commit(*batch);
   }
 }

@@ -14,12 +14,11 @@ struct WitnessesTest : CoordinatorTest {
   static NodeName name_of(StreamId stream) { return "n" + std::to_string(stream); }
   static std::string zone_of(StreamId stream) { return std::to_string(stream % 4); }
 
-  void form(StreamId nodes, std::uint32_t version = kStateVersion) {
+  void form(StreamId nodes) {
     begin();
     for (StreamId stream = 1; stream <= nodes; ++stream) {
       rpc::Register made = registration(name_of(stream));
       made.info.zone = zone_of(stream);
-      made.info.state_version = version;
       see(name_of(stream));
       coordinator.on_agent(stream, name_of(stream), now);
       coordinator.on_register(stream, made, now);
@@ -294,13 +293,6 @@ TEST_F(WitnessesTest, WorkThatWaitsForSilentNodesMovesAtTheirNextHeartbeat) {
 
 TEST_F(WitnessesTest, NobodyIsAskedInASmallCluster) {
   form(Witnesses::kSmallCluster);
-  kill(7);
-  pass(2s);
-  EXPECT_TRUE(requests.empty());
-}
-
-TEST_F(WitnessesTest, OlderAgentsAreNotAsked) {
-  form(20, kRelease0_9);
   kill(7);
   pass(2s);
   EXPECT_TRUE(requests.empty());

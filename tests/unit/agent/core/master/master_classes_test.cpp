@@ -47,7 +47,7 @@ TEST_F(MasterClassesTest, ABatchIsDoneWithItsLastProposal) {
   EXPECT_EQ(numbered, (Proposals::Numbered{{1, "a"}, {2, "b"}}));
   EXPECT_FALSE(proposals.take(0)) << "another master's";
   EXPECT_TRUE(proposals.take(1));
-  EXPECT_EQ(proposals.pending(), 1U);
+  EXPECT_FALSE(proposals.take(1)) << "taken already";
   EXPECT_FALSE(proposals.count_done(7));
   EXPECT_TRUE(proposals.count_done(7));
 }
@@ -150,28 +150,6 @@ TEST_F(MasterClassesTest, ATokenExpiresByTheCoordinatorsClock) {
   const CommandPreparation preparation({options, state, electorate, *options.alerts.config, ""});
   ASSERT_TRUE(preparation.prepare(command, {}, wall + 5min));
   EXPECT_EQ(get<PutToken>(command.body).token.expires, wall + 65min);
-}
-
-TEST_F(MasterClassesTest, NoOlderNodeIsHandedAnAlertingConfigurationThatItCannotRead) {
-  const auto config = std::make_shared<alerting::AlertingConfig>();
-  options.read_config = [&](std::string_view /*text*/,
-                            const alerting::ConfigReadOptions& /*reading*/) {
-    return Result<std::shared_ptr<const alerting::AlertingConfig>>(config);
-  };
-  options.sha256 = [](std::string_view bytes) { return std::string(bytes); };
-  const Electorate electorate(options.masters, "n1");
-  const CommandPreparation preparation({options, state, electorate, *options.alerts.config, ""});
-  const auto refusal = [&] {
-    Command command{PutAlertingConfig{"text"}, wall};
-    const Status prepared = preparation.prepare(command, {}, wall);
-    return prepared ? "" : prepared.error().text;
-  };
-  state.nodes["n2"].info.state_version = kRelease0_9;
-  EXPECT_EQ(refusal(), "");
-  config->first_new_feature = "a Go template (text)";
-  EXPECT_EQ(refusal(), "node n2 is too old for a Go template (text): upgrade it first");
-  state.nodes["n2"].info.state_version = kRelease0_10;
-  EXPECT_EQ(refusal(), "");
 }
 
 TEST_F(MasterClassesTest, AMissingKeyIsReportedOnce) {

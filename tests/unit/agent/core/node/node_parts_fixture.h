@@ -25,8 +25,8 @@ struct NodePartsFixture : testing::Test {
     info.rpc = {"10.0.0.4", 7947};
     return info;
   }
-  // Registers the session with the coordinator n1, which reports `version` as its state version.
-  void connect(std::uint32_t version = kStateVersion) {
+  // Registers the session with the coordinator n1.
+  void connect() {
     session.tick(now);
     StreamId stream = 0;
     for (const SessionEffect& effect : session.take_effects()) {
@@ -36,7 +36,6 @@ struct NodePartsFixture : testing::Test {
     rpc::HelloReply reply;
     reply.here = true;
     reply.coordinator = "n1";
-    reply.state_version = version;
     session.on_frame(stream, reply, now);
     ASSERT_TRUE(session.registered());
     (void)session.take_effects();

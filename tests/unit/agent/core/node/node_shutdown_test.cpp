@@ -35,7 +35,7 @@ TEST_F(NodeShutdownTest, AnAgentLeavesEvenIfTheMastersDoNotConfirmItsNotice) {
   EXPECT_FALSE(stops());
   EXPECT_LE(node->deadline(), now + 1ms);
   tick_after(1ms);
-  EXPECT_TRUE(stops()) << "a master is too old for shutdown notices";
+  EXPECT_TRUE(stops());
 }
 
 TEST_F(NodeShutdownTest, WithoutACoordinatorAnAgentLeavesAtOnce) {

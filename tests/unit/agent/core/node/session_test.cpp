@@ -196,6 +196,16 @@ TEST_F(SessionTest, ARefusalByAllIsFinal) {
   EXPECT_FALSE(session.registered());
 }
 
+TEST_F(SessionTest, ACoordinatorOfAnEarlierReleaseEndsTheAgent) {
+  connect();
+  rpc::HelloReply old = here();
+  old.state_version = kRelease0_11;
+  reply(old);
+  ASSERT_EQ(only<SessionRefused>().size(), 1U);
+  EXPECT_TRUE(only<SessionRefused>()[0].why.ends_with("upgrade every node to 0.12 first"));
+  EXPECT_FALSE(session.registered());
+}
+
 TEST_F(SessionTest, ARefusalAfterRegistrationIsFinalToo) {
   register_now();
   rpc::HelloReply no;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/model/image_build.h"
 
 namespace muster {
 
@@ -38,6 +39,7 @@ struct Prefetch {
   Artifacts artifacts{};
   std::string image{};
   std::string image_pull_secret{};
+  ImageBuilds image_builds{};  // those that are chosen already; since 0.13
   bool operator==(const Prefetch&) const = default;
 };
 

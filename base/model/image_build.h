@@ -21,6 +21,9 @@ struct ImageBuild {
 };
 using ImageBuilds = std::vector<ImageBuild>;  // one for each kind of machine
 inline constexpr std::uint32_t kImageBuildsMax = 8;
+// Among the builds of a revision that runs only one, which those from before 0.13 do not. It is for
+// no machine.
+inline const ImageBuild kOneBuildMark{};
 
 struct RevisionBuild {
   std::uint64_t revision = 0;

@@ -136,7 +136,8 @@ struct LeaseAnswer {
 struct Preflight {
   std::uint64_t revision = 0;
   WorkloadSpec spec;
-  Pins pins{};  // the node is supplied with these for as long as it is asked
+  Pins pins{};                 // the node is supplied with these for as long as it is asked
+  ImageBuilds image_builds{};  // of that revision; since 0.13
   bool operator==(const Preflight&) const = default;
 };
 struct Preflights {
@@ -246,9 +247,9 @@ struct ExclusiveUnit {  // a unit that may run on the node only under its worklo
 struct Assignments {  // the whole list of the node, unless `partial`
   std::uint64_t epoch = 0;
   std::vector<Assignment> items;
-  std::vector<std::string> images{};  // of containers that may come to it: to be pulled ahead
+  std::vector<std::string> images{};  // only from a coordinator of 0.12: more `prefetches`
   // These two: since 0.10.
-  std::vector<Prefetch> prefetches{};  // the same for artifacts, and for images with a secret
+  std::vector<Prefetch> prefetches{};  // for instances that may come to the node
   Pins download_secrets{};  // of `items` and `prefetches`; the node is supplied with them
   // To agents, after a whole list on the same stream: `items` has only what is
   // new or has changed. The other lists above are always complete.

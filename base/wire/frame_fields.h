@@ -103,7 +103,8 @@ MESSAGE(rpc::Preflight,
         "start_check",
         field(1, "revision", &T::revision),
         field(2, "spec", &T::spec, Required{}),
-        list(3, "pins", &T::pins, kTextsMax));
+        list(3, "pins", &T::pins, kTextsMax),
+        list(4, "image_builds", &T::image_builds, kImageBuildsMax));
 MESSAGE(rpc::Preflights, "start_checks", list(1, "items", &T::items, rpc::kPreflightsMax));
 MESSAGE(rpc::PreflightResult,
         "start_checked",
@@ -190,7 +191,8 @@ MESSAGE(Prefetch,
         "prefetch",
         list(1, "artifacts", &T::artifacts, kTextsMax),
         field(2, "image", &T::image, Text{kLabelBytesMax}),
-        field(3, "image_pull_secret", &T::image_pull_secret, Text{kLabelBytesMax}));
+        field(3, "image_pull_secret", &T::image_pull_secret, Text{kLabelBytesMax}),
+        list(4, "image_builds", &T::image_builds, kImageBuildsMax));
 
 MESSAGE(rpc::RemovedAssignment, "removed_assignment", field(1, "instance", &T::instance));
 

@@ -3,23 +3,22 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "failover/state/pins.h"
 
 namespace muster::failover {
 
 namespace {
 
-void add_prefetch(const WorkloadSpec& spec, Prefetches& node) {
-  Prefetch other{spec.artifacts};
-  if (spec.prefetch && spec.image_pull_secret.empty()) {
-    const auto at = std::ranges::lower_bound(node.images, spec.image);
-    if (at == node.images.end() || *at != spec.image) node.images.insert(at, spec.image);
-  } else if (spec.prefetch) {
-    other.image = spec.image;
-    other.image_pull_secret = spec.image_pull_secret;
+void add_prefetch(const WorkloadRecord& record, Prefetches& node) {
+  Prefetch one{record.spec.artifacts};
+  if (record.spec.prefetch) {
+    one.image = record.spec.image;
+    one.image_pull_secret = record.spec.image_pull_secret;
+    one.image_builds = image_builds_of(record, record.revision);
+    std::erase(one.image_builds, kOneBuildMark);  // only a start chooses a build
   }
-  if (other != Prefetch{} && std::ranges::count(node.others, other) == 0)
-    node.others.push_back(std::move(other));
+  if (!std::ranges::contains(node, one)) node.push_back(std::move(one));
 }
 
 }  // namespace
@@ -89,7 +88,7 @@ Prefetches Prefetcher::of(const NodeName& node) const {
   Prefetches all;
   const auto found = by_node_.find(node);
   if (found == by_node_.end()) return all;
-  for (const std::string& name : found->second) add_prefetch(state_.workloads.at(name).spec, all);
+  for (const std::string& name : found->second) add_prefetch(state_.workloads.at(name), all);
   return all;
 }
 

@@ -13,12 +13,7 @@
 
 namespace muster::failover {
 
-struct Prefetches {
-  // Sorted. Only images that need no secret.
-  std::vector<std::string> images;
-  std::vector<Prefetch> others;
-  bool operator==(const Prefetches&) const = default;
-};
+using Prefetches = std::vector<Prefetch>;
 
 // A node prefetches for a workload if it would get one of the workload's instances when that
 // instance's node fails. It downloads the artifacts, and the image if the workload has `prefetch`,

@@ -266,13 +266,6 @@ Fit fit_of(const Placement& placement, const WorkloadSpec& spec, const Pins& pin
   return restarts || !same_env ? Fit::Replaced : Fit::InTurn;
 }
 
-namespace {
-
-// Among the builds of a revision that runs only one. It is for no machine.
-const ImageBuild kOneBuildMark{};
-
-}  // namespace
-
 void pin_image_build(ClusterState& state, const Placement& placement) {
   const BoxedOptional<ImageBuild>& build = placement.status.image;
   if (!build || placement.wanted == Wanted::Stop) return;

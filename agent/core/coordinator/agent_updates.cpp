@@ -1,5 +1,6 @@
 #include "agent/core/coordinator/agent_updates.h"
 
+#include "base/model/fitness.h"
 #include "configuration/layers.h"
 #include "configuration/steps.h"
 #include "failover/placement/assignment_list.h"
@@ -115,7 +116,7 @@ void AgentUpdates::push_assignments(const ClusterState& state, StreamId stream,
   std::set<std::string> names;
   for (const auto& [instance, needs] : sent.needs)
     names.insert(needs.download_secrets.begin(), needs.download_secrets.end());
-  for (const Prefetch& one : ahead.others)
+  for (const Prefetch& one : ahead)
     names.merge(download_secrets_of(one.artifacts, one.image_pull_secret));
   const Pins secrets = failover::newest_secrets(state, names);
   const std::vector<rpc::ExclusiveUnit> units = exclusive_units_.of(agent.node);
@@ -132,8 +133,8 @@ void AgentUpdates::push_assignments(const ClusterState& state, StreamId stream,
   if (sent.assigned && !partial) changes = {assigning_.of(agent.node), {}};
   rpc::Assignments frame{sessions_.term(),
                          failover::pack_assignments(changes.items),
-                         ahead.images,
-                         ahead.others,
+                         {},
+                         ahead,
                          secrets,
                          partial,
                          std::move(changes.removed),
@@ -210,7 +211,8 @@ void AgentUpdates::push_preflights(const ClusterState& state,
         if (find_pin(pins, pin.source, pin.name) == nullptr)
           pins.insert(std::ranges::lower_bound(pins, pin), pin);
       }
-      asked.items.push_back({record.revision, record.spec, std::move(pins)});
+      asked.items.push_back({record.revision, record.spec, std::move(pins),
+                             image_builds_of(record, record.revision)});
       if (asked.items.size() == rpc::kPreflightsMax) break;
     }
     if (const auto sent = before.extract(stream); sent && sent.mapped() == asked) continue;

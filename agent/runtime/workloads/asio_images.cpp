@@ -35,25 +35,19 @@ std::string other_build_text(const std::string& id) {
 }  // namespace
 
 void AsioImages::need(const std::string& image, const std::string& secret,
-                      const DownloadSecrets& secrets, Then then) {
-  search({image}, {image}, secret, secrets, [then = std::move(then)](const auto& found) {
-    then(found ? Status() : tl::unexpected(found.error()));
-  });
-}
-
-void AsioImages::need_build(const std::string& image, const std::string& secret,
-                            const ImageBuilds& builds, Found then) {
+                      const DownloadSecrets& secrets, const ImageBuilds& builds, Found then) {
   const auto pinned = std::ranges::find(builds, workloads::machine(), &ImageBuild::machine);
   Wanted wanted{image};
   std::vector<std::string> references{image};
   if (pinned == builds.end()) {
-    wanted.is_latest = workloads::names_latest(image);
+    wanted.is_latest =
+        workloads::names_latest(image) && std::ranges::contains(builds, kOneBuildMark);
   } else if (wanted.id = pinned->id; !pinned->digest.empty()) {
     references.push_back(std::string(workloads::repository_of(image)) + "@" + pinned->digest);
   } else if (!wanted.id.empty()) {
     references.clear();
   }
-  search(wanted, std::move(references), secret, secrets_, std::move(then));
+  search(wanted, std::move(references), secret, secrets, std::move(then));
 }
 
 void AsioImages::inspect(const std::string& name, Found then) {
@@ -119,20 +113,19 @@ void AsioImages::answer(const Wanted& wanted, const Result<workloads::Image>& im
   for (const Found& then : search.mapped().waiting) then(named);
 }
 
-void AsioImages::prefetch(const std::vector<std::string>& images,
-                          const std::vector<Prefetch>& others, Instant now) {
-  std::map<std::string, std::string> secret_of;
-  for (const std::string& image : images) secret_of[image];
-  for (const Prefetch& one : others) {
-    if (!one.image.empty()) secret_of[one.image] = one.image_pull_secret;
-  }
+void AsioImages::prefetch(const std::vector<std::string>& images, std::vector<Prefetch> wanted,
+                          Instant now) {
+  for (const std::string& image : images) wanted.push_back({.image = image});
   std::map<std::string, Instant> inspected_at;
-  for (const auto& [image, secret] : secret_of) {
-    const auto before = inspected_at_.find(image);
+  for (const Prefetch& one : wanted) {
+    if (one.image.empty()) continue;
+    std::string key = one.image;
+    for (const ImageBuild& build : one.image_builds) key.append(" ").append(build.id);
+    const auto before = inspected_at_.find(key);
     const bool due = before == inspected_at_.end() || now - before->second >= kImageInspectInterval;
-    inspected_at[image] = due ? now : before->second;
+    inspected_at[key] = due ? now : before->second;
     if (!due) continue;
-    need(image, secret, secrets_, [](const Status& got) {
+    need_build(one.image, one.image_pull_secret, one.image_builds, [](const auto& got) {
       if (!got) say(Level::Warning, "prefetch failed: " + got.error().text);
     });
   }

@@ -21,23 +21,25 @@ namespace muster::agent {
 
 class AsioImages {
  public:
-  using Then = std::function<void(const Status&)>;
   using Found = std::function<void(const Result<workloads::Image>&)>;
 
   // `pulls` is called when a pull from a registry starts.
   AsioImages(AsioPodman& podman, std::function<void(const std::string& image)> pulls)
       : podman_(podman), pulls_(std::move(pulls)) {}
 
-  // Calls `then` when some build of the image is available, which may take as long as a pull.
-  // Concurrent requests for an image share one pull. Errors: NotFound (no such image, or an
+  // Calls `then` when the image is available, which may take as long as a pull. It is the first of
+  // `builds` that is for this machine, or else any build. For a revision that has yet to choose its
+  // one build, the registry is asked for `latest`, and the build on this node is taken if that
+  // fails. Concurrent requests for an image share one pull. Errors: NotFound (no such image, or an
   // unreachable registry), InvalidArgument (built for another CPU), Internal (podman does not
   // answer). `secret` is the workload's imagePullSecret, or empty.
   void need(const std::string& image, const std::string& secret, const DownloadSecrets& secrets,
-            Then then);
-  // Like need(), for the first of `builds` that is for this machine. Without one, the registry is
-  // asked for `latest`, and the build on this node is taken if that fails.
+            const ImageBuilds& builds, Found then);
+  // The same with the secrets of set_secrets().
   void need_build(const std::string& image, const std::string& secret, const ImageBuilds& builds,
-                  Found then);
+                  Found then) {
+    need(image, secret, secrets_, builds, std::move(then));
+  }
   void inspect(const std::string& name, Found then);  // pulls nothing
   void on_outcome(std::function<void(const std::string& image, bool is_here)> callback) {
     on_outcome_ = std::move(callback);
@@ -45,8 +47,8 @@ class AsioImages {
   void set_secrets(DownloadSecrets secrets) { secrets_ = std::move(secrets); }
 
   // Pulls the missing images, and logs those that cannot be pulled. Call this periodically.
-  void prefetch(const std::vector<std::string>& images, const std::vector<Prefetch>& others,
-                Instant now);
+  // Only a coordinator of 0.12 sends `images`.
+  void prefetch(const std::vector<std::string>& images, std::vector<Prefetch> wanted, Instant now);
 
  private:
   struct Wanted {

@@ -144,8 +144,8 @@ void AsioPreflights::on_tested(const std::shared_ptr<Done>& done, const RunPrefl
   const WorkloadSpec& spec = order.check.spec;
   if (!result.failure.empty() || spec.driver != "podman") return answer(result);
   images_.need(spec.image, spec.image_pull_secret,
-               configuration::secrets_in(order.cache, order.check.pins),
-               [this, answer, result](const Status& got) {
+               configuration::secrets_in(order.cache, order.check.pins), order.check.image_builds,
+               [this, answer, result](const Result<workloads::Image>& got) {
                  asio::post(io_, [answer, result, got] {
                    answer({result.workload, result.revision, got ? "" : got.error().text});
                  });
@@ -169,7 +169,9 @@ void AsioPreflights::validate_files(WriteFiles order,
   };
   const auto pull = [this, spec, secrets, validate](const Status& got) {
     if (!got || spec.driver != "podman") return validate(got);
-    images_.need(spec.image, spec.image_pull_secret, secrets, validate);
+    images_.need(spec.image, spec.image_pull_secret, secrets, {}, [validate](const auto& found) {
+      validate(found.map([](const auto& /*image*/) {}));
+    });
   };
   spec.artifacts.empty() ? pull({}) : artifacts_.need(spec.artifacts, secrets, pull);
 }

@@ -318,12 +318,13 @@ class Containers(unittest.TestCase):
         self.assertEqual(order["mounts"][0]["destination"], "/usr/share/nginx/html")
 
     def test_prefetch_pulls_the_image_on_nodes_that_could_take_over(self):
+        image = {"Id": "large", "Digest": "sha256:large"}
         for podman in self.podmans.values():
-            podman.registry["registry.test/large:1"] = {}
+            podman.registry["registry.test/large:1"] = podman.registry["registry.test/large@sha256:large"] = image
         self.apply(image="registry.test/large:1", prefetch=True, constraints=[])
         self.wait_phase("ready")
-        self.cluster.wait_for(lambda: all("registry.test/large:1" in one.images for one in
-                                          self.podmans.values()), "it to be there", 20)
+        self.cluster.wait_for(lambda: all(image in one.images.values() for one in self.podmans.values()),
+                              "it to be there", 20)
         self.assertEqual(sum(len(one.running()) for one in self.podmans.values()), 1)
 
     def test_containers_are_placed_only_on_nodes_with_podman(self):

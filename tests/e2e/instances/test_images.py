@@ -91,6 +91,27 @@ class Builds(ImageCase):
         self.wait(lambda: any(why in event["text"] for event in self.cluster.events()), "the refusal")
         self.assert_builds(self.settled(2), first["node"])
 
+    def test_the_next_node_prefetches_the_build_of_the_revision(self):
+        self.push("one")
+        self.podmans["n1"].images[LATEST] = self.registry[LATEST]
+        self.push("two")
+        self.muster("node", "cordon", "n1")
+        self.apply("--wait", prefetch=True)
+        self.assert_builds(self.settled(1), "two")
+        self.muster("node", "uncordon", "n1")
+        self.wait(lambda: any(one.get("Id") == "two" for one in self.podmans["n1"].images.values()), "the prefetch")
+
+    def test_an_exclusive_instance_is_not_stopped_for_a_node_that_lacks_its_build(self):
+        image = "localhost/shop:latest"
+        for name, podman in self.podmans.items():
+            podman.images[image] = {"Id": name, "Digest": f"sha256:{name}", "RepoTags": [image]}
+        self.apply("--wait", image=image, exclusive=True)
+        before, (first,) = self.settled(1), self.cluster.instances("shop")
+        self.muster("node", "drain", first["node"])
+        self.wait(lambda: "neither has nor can pull" in self.muster("why", "workload", "shop"), "the refusal")
+        self.assertEqual(self.containers(), before)
+        self.assertEqual([one["instance"] for one in self.cluster.instances("shop")], [first["instance"]])
+
 
 class Volumes(ImageCase):
     @staticmethod

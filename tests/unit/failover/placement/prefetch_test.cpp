@@ -11,8 +11,9 @@ Images images_ahead(const ClusterState& state) {
   Images images;
   Prefetcher prefetcher;
   prefetcher.follow(state);
-  for (const NodeName& node : prefetcher.advance(SIZE_MAX))
-    images[node] = prefetcher.of(node).images;
+  for (const NodeName& node : prefetcher.advance(SIZE_MAX)) {
+    for (const Prefetch& one : prefetcher.of(node)) images[node].push_back(one.image);
+  }
   return images;
 }
 
@@ -76,7 +77,7 @@ TEST_F(PrefetchTest, ManyWorkloadsAreTakenInTurnAndDeletedOnesAreForgotten) {
   Prefetcher prefetcher;
   prefetcher.follow(state);
   const auto images = [&] {
-    return prefetcher.of("n1").images.size() + prefetcher.of("n2").images.size();
+    return prefetcher.of("n1").size() + prefetcher.of("n2").size();
   };
   for (std::size_t turn = 1; turn <= 3; ++turn) {
     EXPECT_TRUE(prefetcher.has_more());

@@ -189,8 +189,8 @@ TEST_F(CoordinatorTest, WhoWouldTakeACopyOverIsToldItsImage) {
   coordinator.on_state(state);
   take();
   ASSERT_EQ(sent<rpc::Assignments>(3).size(), 1U);
-  EXPECT_EQ(sent<rpc::Assignments>(3)[0].images, std::vector<std::string>{"nginx"});
-  for (const auto& told : sent<rpc::Assignments>(2)) EXPECT_TRUE(told.images.empty());
+  EXPECT_EQ(sent<rpc::Assignments>(3)[0].prefetches, std::vector{Prefetch{.image = "nginx"}});
+  for (const auto& told : sent<rpc::Assignments>(2)) EXPECT_TRUE(told.prefetches.empty());
   effects.clear();
   coordinator.on_state(state);
   take();

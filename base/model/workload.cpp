@@ -182,11 +182,17 @@ namespace {
 std::string_view file_name(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
 bool runs_others(std::string_view word) {
-  constexpr std::array<std::string_view, 26> kWords{
-      "!",    "{",    "ash",    "bash",    "busybox", "chrt",    "command", "dash",  "do",
-      "else", "env",  "exec",   "flock",   "if",      "ionice",  "nice",    "nohup", "setsid",
-      "sh",   "sudo", "stdbuf", "taskset", "then",    "timeout", "until",   "while"};
+  constexpr auto kWords = std::to_array<std::string_view>(
+      {"!",       "{",    "ash",     "bash",   "busybox", "chrt",    "command",
+       "dash",    "do",   "else",    "env",    "exec",    "flock",   "if",
+       "ionice",  "nice", "nohup",   "setsid", "sh",      "sudo",    "stdbuf",
+       "taskset", "then", "timeout", "until",  "while",   "runuser", "su"});
   return std::ranges::count(kWords, file_name(word)) != 0;
+}
+
+// Whether this wrapper takes a file or a user before the program that it runs.
+bool takes_operand(std::string_view word) {
+  return file_name(word) == "flock" || file_name(word) == "runuser" || file_name(word) == "su";
 }
 
 // Whether the word is an option, a number or an assignment, after which a program name may still
@@ -206,13 +212,16 @@ std::string program_in(const std::vector<std::string>& command, bool (*wanted)(s
   constexpr std::string_view kSeparators = "\n;&|(`";
   // Operands that may still precede a program name; negative once that name has been seen.
   int operands = 0;
+  std::string_view wrapper;
   for (std::string_view rest : command) {
     while (!rest.empty()) {
       const std::string_view word = rest.substr(0, rest.find_first_of(" \t\n;&|()`'\""));
-      if (operands >= 0 && word == "-o") ++operands;  // as in `bash -o pipefail`
+      // As in `bash -o pipefail` and `sudo -u app`.
+      if (operands >= 0 && (word == "-o" || (word == "-u" && wrapper == "sudo"))) ++operands;
       if (!word.empty() && operands >= 0 && !is_setting(word)) {
         if (wanted(file_name(word))) return std::string(file_name(word));
-        operands = file_name(word) == "flock" ? 1 : runs_others(word) ? 0 : operands - 1;
+        wrapper = file_name(word);
+        operands = takes_operand(word) ? 1 : runs_others(word) ? 0 : operands - 1;
       }
       rest.remove_prefix(word.size());
       if (rest.empty()) break;

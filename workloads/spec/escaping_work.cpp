@@ -26,15 +26,26 @@ bool is_shell_script(std::string_view text) {
          std::ranges::any_of(split(text.substr(0, text.find('\n')), " "), is_shell);
 }
 
+// For a program that is the instance's whole work. `arguments` begin with its name.
+std::string escape_as_work(std::span<const std::string_view> arguments) {
+  const bool only_forwards = arguments.front() == "ssh" && std::ranges::contains(arguments, "-N");
+  const bool stays = only_forwards || std::ranges::any_of(arguments, keeps_control_group);
+  return stays ? "" : std::string(arguments.front());
+}
+
 // `command` is a simple command of the shell.
 std::string escaping_start_in_words(std::string_view command) {
   const std::string program = program_in({"sh", std::string(command)}, escapes_fencing);
   if (program.empty()) return "";
   std::vector<std::string_view> words = split_nonempty(command, " ");
+  const bool replaces_shell =
+      words.front() == "exec" && command.find_first_of("(`") == command.npos;
   const auto names_it = [&](std::string_view word) { return word.ends_with(program); };
   words.erase(words.begin(), std::ranges::find_if(words, names_it));
-  if (!words.empty()) words.front() = program;
-  return escaping_start(words);
+  if (words.empty()) return "";
+  words.front() = program;
+  const std::string start = escaping_start(words);
+  return start.empty() && replaces_shell ? escape_as_work(words) : start;
 }
 
 }  // namespace
@@ -75,12 +86,22 @@ std::string escaping_start_in_script(std::string_view text) {
 }
 
 std::string escape_in_command(const std::vector<std::string>& command) {
-  std::string program = program_in(command, escapes_fencing);
+  const std::string program = program_in(command, escapes_fencing);
   if (program.empty()) return "";
-  if (is_shell(command.front()))
-    return escaping_start_in_script("#!/bin/sh\n" + join(command, "\n"));
-  const bool only_forwards = program == "ssh" && std::ranges::contains(command, "-N");
-  return only_forwards || std::ranges::any_of(command, keeps_control_group) ? "" : program;
+  const auto named = std::ranges::find_if(
+      command, [&](std::string_view word) { return word.substr(word.rfind('/') + 1) == program; });
+  if (named != command.end()) {
+    std::vector<std::string_view> arguments(named, command.end());
+    arguments.front() = program;
+    return escape_as_work(arguments);
+  }
+  // It is in the text for a shell. A single command there is the whole work, as after `exec`.
+  std::string script = "#!/bin/sh\n";
+  for (const std::string& text : command)
+    script.append(text.find_first_of(";&|\n") == text.npos ? "exec " : "")
+        .append(text)
+        .append("\n");
+  return escaping_start_in_script(script);
 }
 
 std::string escape_text(const std::string& finding) {

@@ -23,7 +23,8 @@ namespace muster::workloads {
 // Empty for any other command, also for `podman ps`.
 [[nodiscard]] std::string escaping_start(std::span<const std::string_view> arguments);
 [[nodiscard]] bool is_shell(std::string_view program);  // a name or a path
-// escaping_start() for the first such command in a shell script. Empty for other files.
+// escaping_start() for the first such command in a shell script, or an escaping program that
+// replaces the shell with `exec`. Empty for other files.
 [[nodiscard]] std::string escaping_start_in_script(std::string_view text);
 
 // What a workload's command runs that escapes, such as "podman"; empty if nothing does. It reads

@@ -11,6 +11,7 @@
 #include "base/io/posix_file.h"
 #include "base/text.h"
 #include "workloads/process/posix_proc.h"
+#include "workloads/process/posix_processes.h"
 #include "workloads/spec/escaping_work.h"
 
 namespace muster::agent {
@@ -24,21 +25,25 @@ constexpr Duration kLookGapMin = std::chrono::milliseconds(500);
 constexpr Duration kWorkLastsAtLeast = std::chrono::seconds(2);
 
 // The script may be the program, or the argument of a shell.
-std::string escape_in_script(const std::vector<std::string>& command,
-                             const std::string& directory) {
+std::string escape_in_script(const workloads::ProcessStart& start) {
+  const std::vector<std::string>& command = start.command;
   const auto operand = std::ranges::find_if(
       command.begin() + 1, command.end(), [](const auto& word) { return !word.starts_with('-'); });
   const bool has_shell = operand != command.end() && workloads::is_shell(command.front());
-  const std::string& name = has_shell ? *operand : command.front();
-  const std::filesystem::path path = std::filesystem::path(directory) / name;
-  std::error_code absent;
-  std::string text;
-  if (!path.is_absolute() || std::filesystem::file_size(path, absent) > kScriptBytesMax ||
-      !read_file(path, kScriptBytesMax, text))
-    return "";
-  const std::string start =
-      workloads::escaping_start_in_script(has_shell ? "#!/bin/sh\n" + text : text);
-  return start.empty() ? "" : name + " calls " + start;
+  for (const std::string& name :
+       has_shell ? std::vector{*operand} : workloads::find_candidates(start)) {
+    const std::filesystem::path path = std::filesystem::path(start.working_dir) / name;
+    std::error_code absent;
+    if (!path.is_absolute() || !std::filesystem::is_regular_file(path, absent)) continue;
+    std::string text;
+    if (std::filesystem::file_size(path, absent) > kScriptBytesMax ||
+        !read_file(path, kScriptBytesMax, text))
+      return "";
+    const std::string found =
+        workloads::escaping_start_in_script(has_shell ? "#!/bin/sh\n" + text : text);
+    return found.empty() ? "" : name + " calls " + found;
+  }
+  return "";
 }
 
 std::string escape_among_processes(std::int64_t leader) {
@@ -83,12 +88,12 @@ void AsioEscapes::admit(const StartProcess& order, std::function<void(const Stat
   watch->timer.async_wait([weak = std::weak_ptr(watch), answer](const asio::error_code& error) {
     if (const WatchPtr alive = weak.lock(); alive && !error) answer(alive, "");
   });
+  workloads::ProcessStart start;
+  start.command = order.spec.command;
+  start.env = order.spec.env;
+  start.working_dir = order.spec.working_dir;
   search(
-      watch,
-      [command = order.spec.command, directory = order.spec.working_dir] {
-        return escape_in_script(command, directory);
-      },
-      answer);
+      watch, [start = std::move(start)] { return escape_in_script(start); }, answer);
 }
 
 void AsioEscapes::follow(const Event& event) {

@@ -132,7 +132,9 @@ void AsioWorkloads::finish_downloads(const StartProcess& effect) {
 void AsioWorkloads::start_with_artifacts(StartProcess effect) {
   if (effect.only_downloads) return finish_downloads(effect);
   if (!workloads::needs_fencing(effect.spec)) return start_after_keeper(std::move(effect));
-  escapes_.admit(effect, [this, effect](const Status& admitted) {
+  StartProcess located = effect;
+  artifacts_.add_directory(located.spec, located.env);
+  escapes_.admit(located, [this, effect](const Status& admitted) {
     admitted ? start_after_keeper(effect)
              : refuse(effect.instance, effect.attempt, admitted.error());
   });

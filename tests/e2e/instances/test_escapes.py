@@ -16,9 +16,9 @@ class Escapes(OwnCase):
         self.write("run", f"echo $MUSTER_NODE >>{self.notes}; while sleep 0.1; do :; done")
         self.write("ps", "")
 
-    def apply(self, *command, status=0):
+    def apply(self, *command, status=0, **keys):
         spec = {"name": "only", "command": list(map(str, command)), "workingDir": str(self.here), "exclusive": True}
-        return self.muster("apply", "-f", self.write("only.yaml", json.dumps(spec)), status=status)
+        return self.muster("apply", "-f", self.write("only.yaml", json.dumps(spec | keys)), status=status)
 
     def script(self, text):
         path = self.write("start", f"#!/bin/sh\n{text}\n")
@@ -39,6 +39,11 @@ class Escapes(OwnCase):
 
     def test_a_start_after_another_call_is_found_in_the_script_of_a_shell(self):
         self.apply("/bin/sh", "-e", self.script(f"{self.podman} exec db flush || true; {self.podman} run billing"))
+        self.wait_refusal("start calls podman run")
+
+    def test_a_script_is_found_through_the_path(self):
+        self.script(f"{self.podman} run -d billing")
+        self.apply("start", env={"PATH": f"/usr/bin:{self.here}"})
         self.wait_refusal("start calls podman run")
 
     def test_a_program_that_starts_a_container_is_stopped_and_not_moved(self):

@@ -25,6 +25,23 @@ TEST(EscapingWork, ACommandIsJudgedLikeAScript) {
   EXPECT_EQ(escape_in_command({"ssh", "-N", "-L", "80:db:80", "host"}), "");
 }
 
+TEST(EscapingWork, AShellOrAnotherUserHidesNothing) {
+  EXPECT_EQ(escape_in_command({"sh", "-c", "ssh host job"}), "ssh");
+  EXPECT_EQ(escape_in_command({"sh", "-c", "cd /srv; exec podman exec db job"}), "podman");
+  EXPECT_EQ(escape_in_command({"runuser", "-u", "app", "--", "podman", "run", "shop"}), "podman");
+  EXPECT_EQ(escape_in_command({"sudo", "-u", "app", "podman", "run", "shop"}), "podman");
+  EXPECT_EQ(escape_in_command({"su", "app", "-c", "podman run shop"}), "podman run");
+  EXPECT_EQ(in_script("exec ssh host job"), "ssh");
+  EXPECT_EQ(in_script("su - app -c 'podman run -d shop'"), "podman run");
+}
+
+TEST(EscapingWork, AToolThatTheWorkCallsIsLeftAlone) {
+  EXPECT_EQ(escape_in_command({"sh", "-c", "ssh -N -L 80:db:80 host"}), "");
+  EXPECT_EQ(escape_in_command({"sh", "-c", "./shop $(podman ps -q)"}), "");
+  EXPECT_EQ(escape_in_command({"su", "app", "-c", "podman ps && ./shop"}), "");
+  EXPECT_EQ(escape_in_command({"runuser", "-u", "app", "--", "./shop", "podman"}), "");
+}
+
 TEST(EscapingWork, OtherUsesAreLeftAlone) {
   for (const char* line : {"podman ps", "# podman run shop", "podman exec db pg_ctl start",
                            "podman run --cgroups=split shop", "echo podman run", "ssh backup run",

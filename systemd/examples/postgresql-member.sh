@@ -3,7 +3,6 @@
 #
 #   postgresql-member.sh init NETWORK... <FILE   once, as postgres, on one node: creates the data. The user postgres
 #                                                may connect from each NETWORK, with the password in FILE
-#   postgresql-member.sh password <FILE          prints the SQL that sets this password in an existing database
 #   postgresql-member.sh run | promote | demote | check | follows | stop
 #
 # The members connect to each other as postgres. The clients here, and the server's WAL receiver, take the password from
@@ -282,41 +281,15 @@ restore_config() {
   forget "$PGDATA.config"
 }
 
-# --- The password --------------------------------------------------------------------------------------------------
-# Keys are in hexadecimal. They pass only through pipes and the shell's builtins, so that no command line shows them.
-unhex() { tr a-f A-F | basenc --base16 --decode; }
-hex() { basenc --base16 --wrap=0; }
-sha256() { sha256sum | cut -c 1-64; }
-padded() ( # KEY MASK
-  for _ in $(seq 64); do
-    byte=${1%"${1#??}"} && set -- "${1#??}" "$2"
-    printf %02x $((0x${byte:-0} ^ $2))
-  done
-)
-hmac() { { padded "$1" 0x5c && { padded "$1" 0x36 && hex; } | unhex | sha256; } | unhex | sha256; } # KEY <MESSAGE
-
-# Reads the password from standard input, and prints its SCRAM verifier (RFC 5802) with one iteration.
-# PostgreSQL 15 would use 4096, which each of a promotion's many connections repeats. Iterations only slow down the
-# guessing of a weak password, so a long one is required instead.
-verifier() (
+# --- Start and repair ----------------------------------------------------------------------------------------------
+init() {
   password=
   [ -t 0 ] || IFS= read -r password || true
   printf '%s\n' "$password" | LC_ALL=C grep -qx '[ -~]\{32,\}' ||
     fail "standard input must have the password of postgres: 32 or more random ASCII characters," \
       "as from \`openssl rand -hex 24\`"
-  key=$(printf %s "$password" | hex)
-  [ ${#password} -le 64 ] || key=$(printf %s "$password" | sha256)
-  salt=$(head -c 16 /dev/urandom | hex)
-  key=$(echo "${salt}00000001" | unhex | hmac "$key")
-  stored=$(printf 'Client Key' | hmac "$key" | unhex | sha256 | unhex | base64)
-  server=$(printf 'Server Key' | hmac "$key" | unhex | base64)
-  echo "SCRAM-SHA-256\$1:$(echo "$salt" | unhex | base64)\$$stored:$server"
-)
-
-# --- Start and repair ----------------------------------------------------------------------------------------------
-init() {
-  secret=$(verifier)
-  echo "$secret" | initdb --data-checksums --auth-local=peer --auth-host=scram-sha-256 --pwfile=/dev/stdin >/dev/null
+  printf '%s\n' "$password" |
+    initdb --data-checksums --auth-local=peer --auth-host=scram-sha-256 --pwfile=/dev/stdin >/dev/null
   for network in "$@"; do
     printf 'host %s postgres %s scram-sha-256\n' all "$network" replication "$network" >>"$PGDATA/pg_hba.conf"
   done
@@ -749,11 +722,10 @@ follows() {
 
 case ${1:-} in
   init) : "${2:?which network may connect? For example 10.0.0.0/24}" && shift && init "$@" ;;
-  password) secret=$(verifier) && echo "alter role postgres password '$secret';" ;;
   run | promote | check | follows) "$1" ;;
   # The next start makes the server a standby. Mode `fast` would wait for standbys that can no longer reach the floating
   # IP. A server on a hung disk never stops; muster kills it when this hook fails.
   demote) pg_ctl stop --mode=immediate --timeout=5 ;;
   stop) pg_ctl stop --mode=fast ;;
-  *) echo "usage: $0 init NETWORK... | password | run | promote | demote | check | follows | stop" >&2 && exit 2 ;;
+  *) echo "usage: $0 init NETWORK... | run | promote | demote | check | follows | stop" >&2 && exit 2 ;;
 esac

@@ -1,10 +1,6 @@
 """Tests what the scripts of the PostgreSQL and Redis recipes do without a server."""
-import base64
-import hashlib
-import hmac
 import os
 import pathlib
-import re
 import subprocess
 import tempfile
 import unittest
@@ -34,23 +30,9 @@ class MemberScripts(unittest.TestCase):
 
     def test_a_missing_or_weak_password_is_refused(self):
         for text in ("", "\n", "x" * 31, "ä" * 32, "x" * 32 + "\r\n"):
-            for words in (["init", "10.0.0.0/24"], ["password"]):
-                with self.subTest(text=text, words=words):
-                    done = self.run_script("postgresql-member.sh", *words, text=text, PATH=os.environ["PATH"],
-                                           PGDATA=str(self.directory / "data"))
-                    self.assertEqual((done.returncode, done.stdout), (1, ""))
-                    self.assertIn("must have the password", done.stderr)
-                    self.assertEqual(list(self.directory.iterdir()), [])
-
-    def test_the_verifier_is_that_of_scram_with_one_iteration(self):
-        for password in ("0f" * 16, " '\"\\n$(x)%s*`" * 4, "a" * 64, "a" * 65):
-            for end in ("", "\n"):
-                with self.subTest(password=password, end=end):
-                    sql = self.run_script("postgresql-member.sh", "password", text=password + end,
-                                          PATH=os.environ["PATH"]).stdout
-                    found = re.fullmatch(r"alter role postgres password 'SCRAM-SHA-256\$1:(.+)\$(.+):(.+)';\n", sql)
-                    salt, stored, server = map(base64.b64decode, found.groups())
-                    salted = hashlib.pbkdf2_hmac("sha256", password.encode(), salt, 1)
-                    self.assertEqual(len(salt), 16)
-                    self.assertEqual(stored, hashlib.sha256(hmac.digest(salted, b"Client Key", "sha256")).digest())
-                    self.assertEqual(server, hmac.digest(salted, b"Server Key", "sha256"))
+            with self.subTest(text=text):
+                done = self.run_script("postgresql-member.sh", "init", "10.0.0.0/24", text=text,
+                                       PATH=os.environ["PATH"], PGDATA=str(self.directory / "data"))
+                self.assertEqual((done.returncode, done.stdout), (1, ""))
+                self.assertIn("must have the password", done.stderr)
+                self.assertEqual(list(self.directory.iterdir()), [])

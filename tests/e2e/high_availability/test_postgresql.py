@@ -23,6 +23,9 @@ class PostgreSQL(unittest.TestCase):
         self.addCleanup(cluster.close)
         first = database.wait_whole()
         self.assertEqual(first, "n4")
+        # Some drivers, such as Go's lib/pq, refuse fewer iterations.
+        stored = postgresql.ask(postgresql.ADDRESS, "select rolpassword from pg_authid where rolname = 'postgres'")
+        self.assertRegex(stored, r"^SCRAM-SHA-256\$4096:")
 
         def writes_again():
             since = time.monotonic()
@@ -86,8 +89,9 @@ class PostgreSQL(unittest.TestCase):
                                    "-c", "select 'admitted'"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                   text=True, check=False).stdout
         self.assertEqual({without_password(name) for name in group.members}, {"admitted\n"})
-        tortured.query(postgresql.ADDRESS, subprocess.check_output(["sh", postgresql.SCRIPT, "password"],
-                                                                   input=postgresql.PASSWORD, text=True))
+        subprocess.run([postgresql.PROGRAMS / "psql", "-Xq", "-h", postgresql.ADDRESS, "-U", "postgres", "-c",
+                        r"\password"], input=f"{postgresql.PASSWORD}\n" * 2, text=True, capture_output=True,
+                       start_new_session=True, check=True)
         before = {one["instance"] for one in group.cluster.instances("db")}
         group.cluster.apply(json.dumps({**json.loads(group.spec), "env": {"PGPASSWORD": postgresql.PASSWORD}}))
         group.wait(lambda: before.isdisjoint(one["instance"] for one in group.cluster.instances("db")), "new members")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes the links of the installed manual work, and keeps the page names of earlier releases.
+"""Makes the links of the installed manual work.
 
 doc_links.py DIRECTORY    the directory into which cmake/install.cmake has copied the manual
 """
@@ -13,18 +13,6 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 FLATTENED = ("docs", "systemd/examples", "systemd", ".")  # the files of these folders are all installed in DIRECTORY
 LINK = re.compile(r"(!?\[((?:[^\[\]]|\[[^\[\]]*\])*)\])\((?!\w+:)([^)#\s]+)(#[^)\s]*)?\)")
-RELEASED_NAMES = {
-    "ARCHITECTURE.md": "dev/architecture.md",
-    "DESIGN.md": "dev/design.md",
-    "FLEET.md": "dev/fleet.md",
-    "LEASES.md": "reference/leases.md",
-    "MEMBERSHIP.md": "dev/membership.md",
-    "METRICS.md": "reference/metrics.md",
-    "NODE_EXPORTER.md": "reference/node-exporter.md",
-    "PAGE.md": "reference/web-ui.md",
-    "POSTGRESQL.md": "recipes/postgresql.md",
-    "REFERENCE.md": "reference/README.md",
-    "TESTING.md": "dev/testing.md"}
 
 
 def installed(file: pathlib.Path, directory: pathlib.Path) -> pathlib.Path | None:
@@ -55,9 +43,6 @@ def main(directory: pathlib.Path) -> None:
             if place.samefile(page):
                 sys.exit(f"{place} is the source file {page} itself, and is not rewritten")
             rewrite(page, place, directory)
-    for name, target in RELEASED_NAMES.items():
-        (directory / name).unlink(missing_ok=True)
-        (directory / name).symlink_to(target)
 
 
 if __name__ == "__main__":

@@ -16,8 +16,7 @@ CREATE TABLE instances(
 constexpr const char* kCluster = R"(;
 CREATE TABLE cluster(one INTEGER PRIMARY KEY, id TEXT NOT NULL))";
 
-// The column `restarts` has the flags of StoredInstance, too, above the 32 bits that are all
-// that agents of the first release read of it: so one can go back to them.
+// The column `restarts` has the flags of StoredInstance, too, above its lower 32 bits.
 constexpr std::uint64_t kPostStartDue = std::uint64_t{1} << 32;
 constexpr std::uint64_t kStarted = std::uint64_t{1} << 33;
 constexpr std::uint64_t kMayBeActive = std::uint64_t{1} << 34;

@@ -28,8 +28,6 @@ masters: [{name: a, rpc: "127.0.0.1:7947"}, {name: b, rpc: "127.0.0.2:7947"}, {n
 TARBALL = 'tar xf "$source" -C "$root/root"; chroot "$root" sh -c "/root/muster-*/install.sh"'
 EXAMPLES = ROOT / "systemd/examples"
 IMAGES = ("web-ui.png", "concepts.svg")
-RENAMED = ("REFERENCE.md", "METRICS.md", "NODE_EXPORTER.md", "PAGE.md", "POSTGRESQL.md", "LEASES.md",
-           "ARCHITECTURE.md", "DESIGN.md", "MEMBERSHIP.md", "TESTING.md", "FLEET.md")  # pages of earlier releases
 
 
 def built(pattern):
@@ -45,7 +43,7 @@ class Manual(unittest.TestCase):
         with tempfile.TemporaryDirectory() as root:
             run("dpkg-deb", "--extract", package, root)
             manual = pathlib.Path(root, "usr/share/doc/muster")
-            pages = [page for page in manual.rglob("*.md") if not page.is_symlink()]
+            pages = list(manual.rglob("*.md"))
             links = [page.parent / link for page in pages
                      for link in re.findall(r"\]\(([^)#\s]+)", page.read_text()) if "://" not in link]
             self.assertGreater(len(links), 100)
@@ -54,7 +52,7 @@ class Manual(unittest.TestCase):
             named = {name for file in (*pages, *units)
                      for name in re.findall(r"/usr/share/doc/muster/([\w/-]+\.\w+)", file.read_text())}
             self.assertLessEqual({"postgresql-member.sh", "reference/README.md"}, named)
-            self.assertEqual([name for name in (*named, *IMAGES, *RENAMED) if not (manual / name).exists()], [])
+            self.assertEqual([name for name in (*named, *IMAGES) if not (manual / name).exists()], [])
 
 
 class Files(unittest.TestCase):

@@ -11,6 +11,7 @@ import database as tortured
 import database_faults
 import lan
 import postgresql
+import speed
 
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
@@ -52,6 +53,23 @@ class PostgreSQL(unittest.TestCase):
             self.assertEqual(database.wait_whole(), first)
         self.assertEqual(writer.lost(), [])
         self.assertEqual(asker.holders(), [cluster.hosts[name].mac for name in (first, second, first)])
+
+    @speed.limited
+    def test_the_death_of_the_primarys_node_waits_for_no_demote_and_no_stop(self):
+        cluster = lan.Lan(masters=3, workers=3)
+        self.addCleanup(cluster.close)
+        database = postgresql.Database(cluster.start().wait_whole())
+        self.addCleanup(database.close)
+        self.addCleanup(cluster.close)
+        first = database.wait_whole()
+        with postgresql.Writer(0.05) as writer:
+            cluster.wait_for(lambda: writer.first_after(0), "a first write", 30, 0.05)
+            cluster.kill_node(first)
+            killed = time.monotonic()
+            written = cluster.wait_for(lambda: writer.first_after(killed), "a write after the failover", 30, 0.05)
+        self.assertEqual(writer.lost(), [])
+        self.assertNotIn("on-release-failed", [event["kind"] for event in cluster.events()])
+        speed.below(self, written - killed, 4.5, "seconds without a write")
 
     def test_members_with_data_of_the_earlier_script_are_upgraded_one_by_one_and_closed(self):
         with tortured.Group.started(script=tortured.RELEASED_SCRIPT, env={}) as group:

@@ -138,6 +138,21 @@ class TlsStream : public ByteStream {
         .map([&] { into.append(buffer.data(), got); });
   }
 
+  // A server without session tickets shows its verdict only in its answer to our close_notify.
+  Status finish() override {
+    if (!awaits_verdict_) return {};
+    is_open_ = false;
+    SSL_shutdown(ssl_.get());
+    if (!deadline_.wait(socket_, Ready::ToRead, deadline_.left() / 2)) return {};
+    ERR_clear_error();
+    char first = 0;
+    const bool is_alert = SSL_peek(ssl_.get(), &first, 1) <= 0 &&
+                          ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_SSL &&
+                          ERR_GET_REASON(ERR_peek_error()) > SSL_AD_REASON_OFFSET;
+    return is_alert ? fail(Code::Unavailable, "TLS failed: " + openssl_reason("an alert"))
+                    : Status();
+  }
+
  private:
   // In TLS 1.3 the handshake ends before the server has verified the client's certificate. A
   // refusal arrives within a round trip, and so does the session ticket with which most servers
@@ -147,7 +162,8 @@ class TlsStream : public ByteStream {
     if (SSL_get_certificate(ssl) == nullptr || SSL_version(ssl) < TLS1_3_VERSION) return {};
     const Duration timeout = std::min<Duration>(
         deadline_.elapsed() + std::chrono::milliseconds(100), deadline_.left() / 2);
-    if (!deadline_.wait(socket_, Ready::ToRead, timeout)) return {};
+    awaits_verdict_ = !deadline_.wait(socket_, Ready::ToRead, timeout);
+    if (awaits_verdict_) return {};
     char first = 0;
     if (SSL_get_error(ssl, SSL_peek(ssl, &first, 1)) != SSL_ERROR_SSL) return {};
     is_open_ = false;
@@ -194,6 +210,7 @@ class TlsStream : public ByteStream {
   int socket_;
   const ProbeDeadline& deadline_;
   bool is_open_ = false;
+  bool awaits_verdict_ = false;  // on the client certificate
 };
 
 }  // namespace

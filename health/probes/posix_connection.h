@@ -86,6 +86,8 @@ class ByteStream {
   [[nodiscard]] virtual Status write(std::string_view bytes) = 0;
   // Appends at least one byte. Fails with Unavailable if the peer has closed the connection.
   [[nodiscard]] virtual Status read(std::string& into) = 0;
+  // Call instead of a read. Fails if the server turns out to have refused the connection.
+  [[nodiscard]] virtual Status finish() { return {}; }
 };
 
 class PlainStream : public ByteStream {

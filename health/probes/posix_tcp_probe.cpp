@@ -86,7 +86,10 @@ ProbeResult converse(ByteStream& stream, const ProbeOrder& order) {
   const std::string& payload = payload_of(order);
   if (Status ok = payload.empty() ? Status() : stream.write(payload); !ok)
     return result_of(order, ok.error());
-  if (options.pattern.empty()) return {CheckState::Passing, "connected"};
+  if (options.pattern.empty()) {
+    const Status ok = stream.finish();
+    return ok ? ProbeResult{CheckState::Passing, "connected"} : result_of(order, ok.error());
+  }
   const Result<Pattern> pattern = compile(options.pattern);
   if (!pattern) return not_run(pattern.error().text);
   std::string text;

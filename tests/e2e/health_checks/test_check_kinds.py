@@ -1,6 +1,7 @@
 """Tests every kind of probe against real servers: in checks, in workloads, and compared with blackbox_exporter."""
 import json
 import os
+import ssl
 import time
 import unittest
 import urllib.parse
@@ -19,6 +20,12 @@ ONCE = {"periodSeconds": 600, "timeoutSeconds": 4 * harness.SCALE, "failureThres
 EXPORTER_PORT = 9115
 SLEEP = ["/bin/sleep", "1d"]
 NOBODY = f"{lan.NETWORK}99"
+
+
+def delay_client_certificate(_connection, direction, _version, _content, message, _data):
+    """Makes a TLS server busy between the end of the client's handshake and its verdict."""
+    if direction == "read" and message == ssl._TLSMessageType.CERTIFICATE:
+        time.sleep(0.7)
 
 
 def http_situations(at):
@@ -350,6 +357,19 @@ class EveryKey(Checking, unittest.TestCase):
         self.wait_state("refused", "failing", "unknown ca")
         self.secret("bearer", "Bearer old")
         self.wait_state("c2", "failing", "status 401")
+
+    def test_a_server_that_is_slow_to_judge_the_client_certificate_is_waited_for(self):
+        self.secret("client", self.targets.secrets()["client"])
+        files = self.targets.directory
+        for name, trusted, state, text in (("refuses", "self-signed.pem", "failing", "unknown ca"),
+                                           ("accepts", self.targets.ca, "passing", "")):
+            context = serving(files / "good.pem", files / "good.key", files / trusted)
+            context.num_tickets = 0
+            context._msg_callback = delay_client_certificate
+            port = self.enterContext(Receiver(tls=context)).server.server_port
+            self.apply_checks({name: {"tls": {"host": "127.0.0.1", "port": port, "verifyCertificate": False,
+                                              "clientCertificate": {"secret": "client"}}}}, **ONCE)
+            self.wait_state(name, state, text)
 
 
 if __name__ == "__main__":

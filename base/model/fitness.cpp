@@ -160,7 +160,8 @@ const Placement* release_awaited(const ClusterState& state, const std::string& w
 
 Callback callback_of(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
   const bool awaits = awaits_release(record.spec, state.version);
-  if (awaits) {
+  const bool is_called_off = record.failed_release && record.failed_release->called_off;
+  if (returns_after_crash(record.spec, state.version) || (awaits && is_called_off)) {
     for (const Placement* one : placements_of(state, record.spec.name)) {
       if (!one->status.release_failure.empty() && holds_successor_back(state, *one))
         return {one->node, true};

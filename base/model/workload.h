@@ -248,6 +248,11 @@ struct WorkloadSpec {
 // Whether a successor waits until `demote` and `onRelease` have succeeded on a node that is alive.
 // `version` is that of the state.
 [[nodiscard]] bool awaits_release(const WorkloadSpec& spec, std::uint32_t version);
+// Whether the work goes back to its node if that release fails after a crash. A group's member may
+// come back without its data, so by default the standby goes on waiting.
+[[nodiscard]] inline bool returns_after_crash(const WorkloadSpec& spec, std::uint32_t version) {
+  return spec.group ? spec.await_release == true : awaits_release(spec, version);
+}
 // The key of the hook that a successor waits for, for messages.
 [[nodiscard]] inline std::string release_hook_of(const WorkloadSpec& spec) {
   if (!spec.group || spec.group->demote.empty()) return "onRelease";

@@ -101,7 +101,7 @@ void note_release(Applying& applying, InstanceId instance, const InstanceStatus&
   // A successor that has begun, because this node was out of reach, goes on.
   std::vector<InstanceId> waiting;
   bool called_off = !holder.is_release_waived &&
-                    (holder.hands_over || awaits_release(record->second.spec, known.version));
+                    (holder.hands_over || returns_after_crash(record->second.spec, known.version));
   for (const Placement* one : placements_of(known, holder.workload)) {
     if (!one->leased() || one->wanted == Wanted::Stop || one->node == holder.node) continue;
     waiting.push_back(one->instance);

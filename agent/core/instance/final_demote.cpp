@@ -24,6 +24,7 @@ void FinalDemote::owe() {
 void FinalDemote::settle() {
   hooks_.drop();
   failure_.clear();
+  awaits_process_ = false;
   state_ = State::Settled;
 }
 
@@ -33,10 +34,13 @@ void FinalDemote::take_over(InstanceHooks& hooks) {
   state_ = State::Running;
 }
 
-void FinalDemote::follow(bool has_ended, bool may_use_network, Instant now) {
+void FinalDemote::follow(bool has_ended, bool is_ready, bool may_use_network, Instant now) {
   if (now >= hooks_.deadline()) on_ended(hooks_.kill_overdue(), "it did not end in time", now);
   if (state_ == State::Failed && !repeats_release(assignment_)) state_ = State::Settled;
-  const bool is_due = (state_ == State::Owed && has_ended) ||
+  if (state_ == State::Settled || !may_use_network) awaits_process_ = false;
+  const bool has_process =
+      state_ == State::Failed && is_ready && std::exchange(awaits_process_, false);
+  const bool is_due = has_process || (state_ == State::Owed && has_ended) ||
                       (state_ == State::Failed && now >= retry_at_) ||
                       (runs_under_lease() && !may_use_network);
   if (!is_due) return;
@@ -56,8 +60,9 @@ void FinalDemote::on_ended(Hook hook, const std::string& failure, Instant now) {
   if (failure.empty()) return settle();
   state_ = hook == Hook::Demote ? State::Owed : State::Failed;  // that one expected a process
   retry_at_ = now + kHookRetryAfter;
-  if (state_ == State::Failed && failure_.empty())
-    new_failure_ = failure_ = failure_text(hook, failure);
+  if (state_ != State::Failed || !failure_.empty()) return;
+  new_failure_ = failure_ = failure_text(hook, failure);
+  awaits_process_ = true;
 }
 
 Instant FinalDemote::deadline() const {

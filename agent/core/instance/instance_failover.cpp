@@ -150,7 +150,8 @@ failover::WorkloadLease::Needs Instance::needs() const {
   if (spec().exclusive) return {!over(), !over(), there, status_.pid, start_time_, pause_limit()};
   const bool candidate = lease_->shall_be_active() && !assignment_.unmanaged &&
                          status_.standing == Standing::Standby && status_.phase == Phase::Ready &&
-                         !lease_->final_demote().is_pending();
+                         !lease_->final_demote().is_pending() &&
+                         !lease_->final_demote().keeps_lease();
   const bool promoting = status_.standing == Standing::Promoting && !hooks_.any() &&
                          std::holds_alternative<Up>(stage_);
   return {role_.promoted() || candidate,

@@ -98,7 +98,8 @@ void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, I
   const bool has_no_rival = is_proven || assignment_.spec.without_quorum != WithoutQuorum::Stay;
   // After a failed promotion, the hook keeps the lease from others only while the member is unfit.
   const bool is_awaited = !assignment_.is_release_waived || status_.standing == Standing::Unfit;
-  demote_.follow(!promoted || lease_.lapses(), lease_.held(now) && has_no_rival && is_awaited, now);
+  demote_.follow(!promoted || lease_.lapses(), status_.phase == Phase::Ready,
+                 lease_.held(now) && has_no_rival && is_awaited, now);
   const std::ptrdiff_t after_hooks = std::ssize(effects);
   needs.frozen = is_frozen();
   needs.hook = hooks_.running() || demote_.runs_under_lease();
@@ -108,7 +109,7 @@ void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, I
   needs.detection = probes_first            ? Detection::Only
                     : is_proven || has_hook ? Detection::Delays
                                             : Detection::Decides;
-  needs.lease = needs.lease || hooks_.releasing() || demote_.runs_under_lease();
+  needs.lease = needs.lease || hooks_.releasing() || demote_.keeps_lease();
   if (has_active(assignment_.spec)) needs.promised_until = failsafe_.promised_until();
   for (failover::LeaseEffect& effect : lease_.align(needs, assignment_.spec, now)) {
     std::visit([&](auto& what) { effects.emplace_back(std::move(what)); }, effect);

@@ -57,8 +57,35 @@ TEST_F(FinalDemotes, ACrashedMemberIsDemotedBeforeAnotherIsPromoted) {
   EXPECT_FALSE(pages());
 }
 
-TEST_F(FinalDemotes, AFailureKeepsTheGroupOnItsNodeAndPages) {
+// The member that has crashed may have lost its data, which the standby would then copy.
+TEST_F(FinalDemotes, AfterAFailureTheStandbyWaitsAndPages) {
   begin(pair());
+  busy = first;
+  world->kill_process(first, pid_on(first));
+  EXPECT_TRUE(world->run_until([&] { return pages(); }, 5s));
+  EXPECT_FALSE(world->run_until([&] { return !serving().empty(); }, 3min));
+  busy.clear();
+  ASSERT_TRUE(world->run_until([&] { return !serving().empty(); }, 7s));
+  EXPECT_NE(serving(), first);
+  EXPECT_EQ(most_mounted, 1U);
+}
+
+TEST_F(FinalDemotes, AHookThatNeedsTheProcessAndTheNetworkSucceedsWithTheNextProcess) {
+  begin(pair());
+  world->runs_hook = [this](const NodeName& node, const agent::RunHook& order) {
+    return order.hook != agent::Hook::LateDemote && !world->processes_on(node).empty();
+  };
+  world->kill_process(first, pid_on(first));
+  ASSERT_TRUE(world->run_until([&] { return !serving().empty(); }, 4s));
+  EXPECT_NE(serving(), first);
+  world->run_for(10s);
+  EXPECT_FALSE(pages());
+}
+
+TEST_F(FinalDemotes, WithAwaitReleaseAFailureKeepsTheGroupOnItsNodeAndPages) {
+  WorkloadSpec spec = pair();
+  spec.await_release = true;
+  begin(spec);
   busy = first;
   world->kill_process(first, pid_on(first));
   EXPECT_TRUE(world->run_until([&] { return pages(); }, 5s));

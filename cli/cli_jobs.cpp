@@ -185,7 +185,7 @@ void add_jobs(CLI::App& app, Chosen& chosen) {
             chosen);
   order("start", "Start a run now");
   order("suspend", "Suspend the schedule of a job");
-  order("resume", "Resume the schedule, and run the latest missed run");
+  order("resume", "Resume the schedule of a job");
   CLI::App* run =
       add_command(app, chosen, "run", "Run a command once, on one node or on all", typed, run_once);
   run->add_option("--on", typed->on, "a node, or \"every node\"")->type_name("WHERE");

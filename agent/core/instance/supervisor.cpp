@@ -61,6 +61,9 @@ Supervisor::Supervisor(std::string cluster, NodeName node, std::string address,
       instances_.try_emplace(id, context_, found.stored, found.age, guard, now);
     } else if (has_had_its_run(found.stored)) {
       instances_.try_emplace(id, context_, found.stored, Instance::Ended{}, now);
+    } else if (found.stored.assignment.permit == StartPermit::Withheld) {
+      // Listed at the registration, so that the masters learn that it never began.
+      instances_.try_emplace(id, context_, found.stored.assignment, found.stored.restarts, now);
     } else {
       remembered_[id] = found.stored;
       if (starts_without_quorum(found.stored.assignment)) start_alone_at_ = now + kCoordinatorWait;

@@ -115,6 +115,19 @@ TEST_F(FinishedWork, AJobWhoseNodeDiedBeforeItBeganStillRuns) {
   EXPECT_EQ(starts.size(), 1U);
 }
 
+TEST_F(FinishedWork, AJobWhosePermitNeverReachedItsNodeRunsWhenThatIsBack) {
+  outcome = {1s, false};
+  place(job());
+  ASSERT_TRUE(world->run_until([&] { return instance().permit == StartPermit::Given; }, 5s));
+  const NodeName node = instance().node;
+  world->kill_node(node);
+  world->run_for(10s);
+  ASSERT_TRUE(starts.empty());
+  world->start(node);
+  EXPECT_TRUE(world->run_until([&] { return run_state() == RunState::Succeeded; }, 15s));
+  EXPECT_EQ(starts.size(), 1U);
+}
+
 TEST_F(FinishedWork, AnAttemptIsNotRepeatedWheneverItsNodeRestarts) {
   for (Duration after = 0ms; after < 60ms; after += 2ms) {
     starts.clear();

@@ -246,7 +246,7 @@ struct ActionAttempt {
 struct StoredCheck {  // stored on the node that runs the check
   CheckOrder order;
   std::vector<ActionAttempt> attempts{};
-  bool has_passed = false;  // on this node; only for a check with an action. Since 0.13
+  bool has_passed = false;  // on this node; since 0.13
   bool operator==(const StoredCheck&) const = default;
 };
 

@@ -427,7 +427,7 @@ bool CheckRunner::advance_state(Check& check, CheckState seen) {
 void CheckRunner::note_pass(Check& check, Instant now) {
   const CheckSpec& spec = check.order->spec;
   check.action.on_passed(now);
-  if (!spec.on_failure || saved_.at(spec.name).has_passed) return;
+  if (saved_.at(spec.name).has_passed) return;
   saved_.edit(spec.name)->has_passed = true;
   save_soon(now);
 }

@@ -40,7 +40,7 @@ struct RunAction {  // answered by one ActionEnded
 struct SavedCheck {
   SharedOrder order;
   std::vector<ActionAttempt> attempts{};  // the attempts within the action's interval
-  bool has_passed = false;                // on this node; only for a check with an action
+  bool has_passed = false;                // on this node
 };
 using SavedChecks = CowMap<std::string, SavedCheck>;  // by check name
 // Replaces the stored checks, which the agent loads after a restart. It has no answer, and precedes

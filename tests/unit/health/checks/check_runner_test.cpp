@@ -407,6 +407,14 @@ TEST_F(CheckRunnerTest, WithoutConstraintsAnActionRunsOnlyWhereTheCheckHasPassed
   EXPECT_TRUE(saved.at("shop").has_passed);
 }
 
+TEST_F(CheckRunnerTest, APassCountsForAnActionThatIsAddedLater) {
+  order();
+  run({Passing});
+  spec.on_failure = CheckAction{.run = {"repair"}};
+  order();
+  EXPECT_EQ(run({Failing, Failing, Failing}).action, "repair, attempt 1 of 3");
+}
+
 TEST_F(CheckRunnerTest, AnActionThatIsPutOffIsNoAttempt) {
   spec.on_failure = CheckAction{.restart_unit = "web.service", .attempts = 1};
   spec.constraints = {{"node", true, "n1"}};

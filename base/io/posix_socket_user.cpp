@@ -39,6 +39,8 @@ std::optional<std::uint32_t> user_of_peer(int socket, bool listens) {
   inet_diag_req_v2 query{static_cast<std::uint8_t>(peer.ss_family), IPPROTO_TCP, 0, 0, ~0U, {}};
   query.id.idiag_sport = split_address(peer, query.id.idiag_src);
   if (!listens) query.id.idiag_dport = split_address(own, query.id.idiag_dst);
+  constexpr std::uint32_t kLoopbackIndex = 1;
+  query.id.idiag_if = kLoopbackIndex;  // also finds a socket that is bound to that interface
   query.id.idiag_cookie[0] = query.id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
   std::optional<std::uint32_t> user;
   const int error =

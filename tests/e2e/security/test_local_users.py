@@ -7,6 +7,7 @@ import pwd
 import shutil
 import signal
 import socket
+import subprocess
 import unittest
 
 import cluster as harness
@@ -57,6 +58,10 @@ class LocalUsers(unittest.TestCase):
         for user in (0, OWN, MEMBER):
             for port in (harness.HTTP, PORT):
                 self.assertEqual(self.cluster.ask(user, "PUT", "/v1/kv/a", "b", port=port).status, 200, (user, port))
+
+    def test_a_client_that_is_bound_to_the_loopback_interface_is_recognized(self):
+        subprocess.run(["curl", "-sf", "--interface", "if!lo", "-XPUT", "-d", "b",
+                        f"http://{self.cluster.node.address}:{harness.HTTP}/v1/kv/a"], check=True, capture_output=True)
 
     def test_other_users_may_read_and_send_alerts(self):
         for path in ("/v1/status", "/v1/workloads", "/metrics", "/"):

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "workloads/spec/shell_commands.h"
 
 namespace muster::workloads {
 namespace {
@@ -13,8 +14,18 @@ bool starts_containers(std::string_view word) {
   return word == "run" || word == "start" || word == "up" || word == "play";
 }
 
-// What follows such a word is not the name of a subcommand any more.
-bool runs_in_existing_container(std::string_view word) { return word == "exec"; }
+// What follows such a subcommand is not the name of a subcommand any more.
+bool starts_nothing(std::string_view word) {
+  constexpr auto kWords = std::to_array<std::string_view>(
+      {"cp", "exec", "images", "inspect", "kill", "logs", "ps", "pull", "rm", "stop", "wait"});
+  return std::ranges::contains(kWords, word);
+}
+
+// Whether this argument of ssh has -N, alone or among other flags.
+bool asks_for_no_command(std::string_view word) {
+  return word.starts_with('-') && word.contains('N') &&
+         word.find_first_not_of("46AaCfGgKkMNnqsTtVvXxYyDLR", 1) == word.npos;
+}
 
 // With these options, podman leaves the container in the control group of its caller.
 bool keeps_control_group(std::string_view word) {
@@ -28,7 +39,8 @@ bool is_shell_script(std::string_view text) {
 
 // For a program that is the instance's whole work. `arguments` begin with its name.
 std::string escape_as_work(std::span<const std::string_view> arguments) {
-  const bool only_forwards = arguments.front() == "ssh" && std::ranges::contains(arguments, "-N");
+  const bool only_forwards =
+      arguments.front() == "ssh" && std::ranges::any_of(arguments, asks_for_no_command);
   const bool stays = only_forwards || std::ranges::any_of(arguments, keeps_control_group);
   return stays ? "" : std::string(arguments.front());
 }
@@ -63,7 +75,7 @@ std::string escaping_start(std::span<const std::string_view> arguments) {
       std::ranges::any_of(arguments, keeps_control_group))
     return "";
   const auto verb = std::ranges::find_if(arguments, [](std::string_view word) {
-    return starts_containers(word) || runs_in_existing_container(word);
+    return starts_containers(word) || starts_nothing(word);
   });
   if (verb == arguments.end() || !starts_containers(*verb)) return "";
   return program.append(" ").append(*verb);
@@ -71,16 +83,8 @@ std::string escaping_start(std::span<const std::string_view> arguments) {
 
 std::string escaping_start_in_script(std::string_view text) {
   if (!is_shell_script(text)) return "";
-  std::string command;
-  for (const std::string_view line : split(text, "\n")) {
-    if (trim(line).starts_with('#')) continue;
-    command.append(trim_end(line, "\\")).append(" ");
-    if (line.ends_with('\\')) continue;
-    std::ranges::replace(command, '\t', ' ');
-    for (const std::string_view simple : split_nonempty(command, ";&|")) {
-      if (std::string start = escaping_start_in_words(simple); !start.empty()) return start;
-    }
-    command.clear();
+  for (const std::string& command : simple_commands(text)) {
+    if (std::string start = escaping_start_in_words(command); !start.empty()) return start;
   }
   return "";
 }

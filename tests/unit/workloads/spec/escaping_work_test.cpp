@@ -42,6 +42,22 @@ TEST(EscapingWork, AToolThatTheWorkCallsIsLeftAlone) {
   EXPECT_EQ(escape_in_command({"runuser", "-u", "app", "--", "./shop", "podman"}), "");
 }
 
+TEST(EscapingWork, TextIsNoCommand) {
+  for (const char* lines :
+       {"docker inspect db # wait for it to start", ": # old way; docker run x",
+        "echo \"Database is down; docker start db and try again\"", "docker logs run",
+        "echo 'one\ndocker run x'", "cat <<-'END' >&2\ndocker run x\n\tEND", "exec ssh -NT host"})
+    EXPECT_EQ(in_script(lines), "") << lines;
+}
+
+TEST(EscapingWork, ACommandBesideTextIsFound) {
+  for (const char* lines :
+       {"cat <<END\nit's text\nEND\npodman run x", "# it's a comment\npodman run x",
+        "id=\"$(podman run -d x)\"", "sh -c 'cd /srv; podman run x'", "echo $# \\\"; podman run x",
+        "n=$((1 << 4))\npodman run x", "cat <<<text\n\"/usr/bin/podman\" run x"})
+    EXPECT_EQ(in_script(lines), "podman run") << lines;
+}
+
 TEST(EscapingWork, OtherUsesAreLeftAlone) {
   for (const char* line : {"podman ps", "# podman run shop", "podman exec db pg_ctl start",
                            "podman run --cgroups=split shop", "echo podman run", "ssh backup run",

@@ -306,7 +306,7 @@ class Commands(ClusterCase):
                   "two new instances", 30)
         self.assertIn("no workload", self.muster("restart", "nobody", status=3))
 
-    def test_delete_and_its_alias_stop_say_that_they_delete(self):
+    def test_delete_says_that_it_deletes(self):
         for command in ("delete",):
             self.run_web(replicas=1)
             self.muster("scale", "web", "0")

@@ -7,12 +7,14 @@
 
 `sources` covers the C++ files of the product and the tests that differ from REVISION, by default LAST_CHECKED, in more
 than the paths of moved files. BUILD is a configured build directory that compiles each source separately. Files that
-existed in the first release, under any name, get only the compiler's warnings.
+existed in the first release, under any name, get only the compiler's warnings. BUILD remembers what has passed,
+so a second run repeats only what has failed or changed.
 """
 from __future__ import annotations
 
 import concurrent.futures
 import functools
+import hashlib
 import json
 import os
 import pathlib
@@ -235,6 +237,30 @@ def run_tidy(job: Job, unit: pathlib.Path) -> tuple[list[tuple[str, Finding]], b
     return found, "[clang-diagnostic-error]" not in done.stdout
 
 
+@functools.cache
+def tools() -> str:
+    """Identifies what judges the files."""
+    versions = [subprocess.check_output([tool, "--version"], text=True) for tool in ("g++", "clang-tidy-22")]
+    return "".join([*versions, batches.text_of(".clang-tidy"), batches.text_of("cmake/lint.py")])
+
+
+def mark_of_pass(build: pathlib.Path, files: Iterable[str], settings: object) -> pathlib.Path:
+    """A file that exists if these files and their headers have passed with these settings, as they are now."""
+    read = sorted({one for name in files for one in (name, *batches.headers_of(name))})
+    digest = hashlib.sha256(repr((tools(), settings, [(name, batches.text_of(name)) for name in read])).encode())
+    (build / "lint/passed").mkdir(parents=True, exist_ok=True)
+    return build / "lint/passed" / digest.hexdigest()
+
+
+def new_findings_of(job: Job, unit: pathlib.Path, build: pathlib.Path) -> list[Finding]:
+    seen = frozenset().union(*map(batches.headers_of, job.files), job.files)
+    mark = mark_of_pass(build, job.files, replace(job, headers=tuple(name for name in job.headers if name in seen)))
+    findings = [] if mark.exists() else findings_of(job, unit)
+    if not findings:
+        mark.touch()
+    return findings
+
+
 def findings_of(job: Job, unit: pathlib.Path) -> list[Finding]:
     """Confirms each finding on its file alone, because in a batch a file also sees other files' private names."""
     found, compiled = run_tidy(job, unit)
@@ -255,7 +281,8 @@ def tidy(files: set[str], latest: list[str], build: pathlib.Path) -> bool:
     (build / "lint").mkdir(exist_ok=True)
     units = [build / f"lint/batch_{number}.cpp" for number in range(len(jobs))]
     with concurrent.futures.ThreadPoolExecutor(CORES) as pool:
-        findings = {finding for some in pool.map(findings_of, jobs, units) for finding in some}
+        found = pool.map(functools.partial(new_findings_of, build=build), jobs, units)
+        findings = {finding for some in found for finding in some}
     problems = sorted(finding.text for finding in findings if finding.key not in exceptions)
     problems += [f"{EXCEPTIONS}: remove this line, because the finding is gone: {one}"
                  for one in sorted(exceptions - {finding.key for finding in findings})]
@@ -272,7 +299,11 @@ def compile_alone(files: list[str], build: pathlib.Path) -> bool:
 
     def compiles(name: str) -> bool:
         command = ["g++", *flags_of(name, flags), "-fsyntax-only"]
-        return succeeds(*command, *(("-include", name, "-x", "c++", os.devnull) if name.endswith(".h") else (name,)))
+        command += ("-include", name, "-x", "c++", os.devnull) if name.endswith(".h") else (name,)
+        mark = mark_of_pass(build, [name], command)
+        if mark.exists() or succeeds(*command):
+            mark.touch()
+        return mark.exists()
 
     print(f"check: {len(files)} files compile alone", flush=True)
     with concurrent.futures.ThreadPoolExecutor(CORES) as pool:

@@ -27,7 +27,7 @@ check() {
   ((status != 77 || failed)) || return 77 # no history
   ((failed == 0 && status == 0)) || die "check failed: see above"
 
-  build check build.ninja >/dev/null # only configures
+  build check gen/base/wire/wire.pb.h >/dev/null # only configures, and generates what some tests include
   /usr/bin/python3 -B cmake/lint.py sources build/check "$@" || die "check failed: see above"
   echo "check: all is well"
 }

@@ -125,6 +125,13 @@ class Lint(unittest.TestCase):
         self.assertIn("tests/unit/fixture.h:2: invalid case style", output)
         self.assertNotIn("not found", output)
 
+    def test_a_file_that_has_passed_is_read_again_when_its_header_changes(self):
+        self.write({"base/a.h": "#pragma once\nusing Count = double;\n",
+                    "base/a.cpp": '#include "base/a.h"\ndouble half(Count x) { return 1.0 * (x / 2); }\n'})
+        self.lint(passes=True)
+        self.write({"base/a.h": "#pragma once\nusing Count = int;\n"})
+        self.assertIn("base/a.cpp:2: result of integer division", self.lint(passes=False))
+
     def test_a_move_is_no_change_but_an_edit_beside_it_is(self):
         includes = '#include "base/a.h"\n#include "base/old.h"\n'
         before = self.commit({"base/a.h": "#pragma once\nint first();\n", "base/new.cpp": includes + BAD + 20 * "//\n",

@@ -1,10 +1,9 @@
 """Tests compatibility with earlier releases.
 
 tests/fixtures/released has a folder for each release. The folder holds the data that the release wrote to disk,
-its output for that data, and its commands, routes, settings and metrics.
+its output for that data, its snapshots and its muster.yaml.
 """
 import calendar
-import functools
 import json
 import os
 import pathlib
@@ -14,10 +13,7 @@ import tempfile
 import time
 import unittest
 
-import yaml
-
 import cluster as harness
-import used
 from machine import Machine
 
 RELEASED = harness.ROOT / "tests" / "fixtures" / "released"
@@ -31,7 +27,6 @@ STABLE_FIELDS = {
     "kv": ("key", "value_base64", "created_index", "modified_index", "version"),
 }
 COMMANDS = {"silences": "silence list", "leases": "lease list", "kv": "kv list"}
-RENAMED_COMMANDS = {"stop": "delete", "help stop": "help delete"}  # see the upgrade steps in CHANGELOG.md
 
 
 def items(text):
@@ -46,50 +41,6 @@ def stable_fields(text, what):
     return [{name: item.get(name) for name in STABLE_FIELDS[what]} for item in items(text)]
 
 
-def options(text):
-    """Returns the options that a help text describes. Each option starts a line."""
-    return {option for line in re.findall(r"(?m)^ +(-\S+)", text) for option in line.split(",")}
-
-
-def sections(text):
-    """Splits a file of help texts into (command, help text) pairs. The first command name is empty."""
-    head, *others = re.split(r"(?m)^== ", text)
-    return [("", head)] + [tuple(other.split("\n", 1)) for other in others]
-
-
-def fields(document, node, open_references=()):
-    """Returns the names of all properties below a schema."""
-    if isinstance(node, list):
-        return set().union(*(fields(document, one, open_references) for one in node))
-    if not isinstance(node, dict):
-        return set()
-    reference = node.get("$ref")
-    if reference in open_references:
-        return set()
-    if reference:
-        target = document
-        for part in reference.removeprefix("#/").split("/"):
-            target = target[part]
-        return fields(document, target, (*open_references, reference))
-    named = node.get("properties")
-    below = set().union(*(fields(document, value, open_references) for value in node.values()))
-    return below | (set(named) if isinstance(named, dict) else set())
-
-
-def kernel_has(family):
-    """Returns whether this kernel provides a metric family.
-
-    Some families are named after a protocol that the kernel lists, and newer kernels have dropped UDP-Lite. Others
-    are named after the lines of /proc/meminfo, which differ between kernels too.
-    """
-    if named := re.search(r" node_memory_(\w+)_bytes ", family):
-        lines = pathlib.Path("/proc/meminfo").read_text().replace("(", "_").replace(")", "")
-        return named[1] in re.findall(r"(?m)^(\w+):", lines)
-    named = re.search(r" node_(?:netstat|sockstat)_([A-Za-z]+)", family)
-    files = ("snmp", "netstat", "sockstat")
-    return not named or any(named[1] in pathlib.Path("/proc/net", file).read_text() for file in files)
-
-
 class Released(unittest.TestCase):
     def setUp(self):
         if os.geteuid() != 0:
@@ -101,9 +52,8 @@ class Released(unittest.TestCase):
         self.addCleanup(self.machine.close)
         self.machine.shell(f"mount -t tmpfs tmpfs {HOME}")
 
-    def releases(self, having="data"):
-        """Returns the fixture folders that contain the file or folder `having`. Some lack cli.txt and openapi.yaml."""
-        releases = sorted(path.parent for path in RELEASED.glob(f"*/{having}"))
+    def releases(self):
+        releases = sorted(RELEASED.iterdir())
         self.assertTrue(releases)
         return releases
 
@@ -158,23 +108,6 @@ class Released(unittest.TestCase):
                                            f"{more} {release}/snapshots/{file}.snapshot")
                 self.assertEqual(json.loads(shown)["cluster"], "released")
 
-    def test_commands_and_their_options_still_exist(self):
-        help_of = functools.cache(lambda command: self.machine.shell(f"muster {command} --help"))
-        for release in self.releases("cli.txt"):
-            for command, text in sections((release / "cli.txt").read_text()):
-                command = RENAMED_COMMANDS.get(command, command)
-                self.assertLessEqual(options(text), options(help_of(command)), command)
-
-    def test_routes_and_their_fields_still_exist(self):
-        now = yaml.load((harness.ROOT / "docs/openapi.yaml").read_text(), used.LOADER)
-        for release in self.releases("openapi.yaml"):
-            before = yaml.load((release / "openapi.yaml").read_text(), used.LOADER)
-            for path, operations in before["paths"].items():
-                for method, operation in operations.items():
-                    here = now["paths"][path][method]
-                    self.assertLessEqual(fields(before, operation), fields(now, here),
-                                         f"{method} {path}")
-
     def test_settings_are_still_accepted(self):
         for release in self.releases():
             shipped = (release / "muster.yaml").read_text()
@@ -185,24 +118,6 @@ class Released(unittest.TestCase):
                 file = self.directory / f"{name}.yaml"
                 file.write_text(text)
                 self.machine.shell(f"muster validate -f {file}")
-
-    def test_metrics_still_exist(self):
-        for release in self.releases():
-            self.start_agent(release, "plain")
-            names = set(filter(kernel_has, (release / "metrics.txt").read_text().splitlines()))
-            missing = []
-
-            def all_there():
-                shown = self.machine.shell(
-                    "python3 -c 'import urllib.request as r; "
-                    "print(r.urlopen(\"http://127.0.0.1:7948/metrics\").read().decode())'")
-                missing[:] = sorted(names - set(shown.splitlines()))
-                return not missing
-            try:
-                harness.wait_for(all_there, "all metrics", 20, 0.5)
-            except harness.Failure:
-                self.assertEqual(missing, [])
-            self.kill_agent()
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@
 #   start NODE NETNS [OPTION...]   boot in that network namespace (a path, or empty), with more options for nspawn
 #   kill NODE         power cut: take the link down first (so no FIN or RST is sent), then kill every process
 #   sh NODE CMD...    run CMD in the node
+#   switch            print the path of the switch's network namespace, where a node's port has the node's name
 #   wipe              kill and remove everything except WORKDIR/rootfs (rootfs.sh)
 # The nodes are 10.77.0.1..N on a bridge in a separate network namespace, so no packet leaves the test bed.
 # A node with a file WORKDIR/NODE/address has that address instead. The bridge is its router, at .254 of its /24.
@@ -12,7 +13,7 @@
 # The machine needs root, systemd-container, iproute2 and procps, but no running systemd.
 # shellcheck disable=SC2016 # what is in single quotes is for other shells
 set -euo pipefail
-[ $# -ge 2 ] || { sed -n '2,13s/^# \{0,1\}//p' "$0"; exit 2; }
+[ $# -ge 2 ] || { sed -n '2,14s/^# \{0,1\}//p' "$0"; exit 2; }
 W=$(readlink -f "$1"); cmd=$2; shift 2
 ID=b$(cksum <<<"$W" | cut -c1-5)  # unique for each WORKDIR, so that the names of two beds never clash
 SW=$ID-sw
@@ -112,6 +113,7 @@ start)  start "$@"; wait_up "$1" ;;
 stop)   if alive "$1"; then kill -RTMIN+4 "$(pid "$1")"; gone "$1" 30 || halt "$1"; unplug "$1"; fi ;;
 kill)   halt "$1" ;;
 sh)     inn "$@" ;;
+switch) echo "/run/netns/$SW" ;;
 wipe)
   for d in "$W"/n[0-9]*/; do [ -d "$d" ] || continue; n=$(basename "$d")
     halt "$n"; unplug "$n"

@@ -14,7 +14,7 @@ find_nomad() {
 
 # An optimized build of the last release, in build/last-release.
 build_last_release() {
-  local commit=6bab80fa tree=build/last-release/source # 0.11
+  local commit=$LAST_RELEASE tree=build/last-release/source
   if [[ ! -f build/last-release/$commit ]]; then
     git cat-file -e "$commit" || die "this clone has no history back to $commit"
     rm -rf build/last-release

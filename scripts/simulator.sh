@@ -59,12 +59,29 @@ mutants() {
   ((missed == 0)) || die "not everything notices that a rule is missing: see above"
 }
 
+# The random modes, each with the number of seeds and the options of `./run sim all`.
+SIM_MODES=("agents 40" "consensus 100" "leases 30 --seconds 60" "operations 480" "healing 93" "alerts 50 --seconds 45"
+  "services 50 --seconds 45" "config 25" "rollouts 25" "everything 25")
+
+# all_modes FIRST [OPTION...]
+all_modes() {
+  local row words failed=()
+  build release muster-sim
+  for row in "${SIM_MODES[@]}"; do
+    read -ra words <<<"$row"
+    echo "mode ${words[0]}, from seed $1"
+    build/release/muster-sim --mode "${words[0]}" --seeds "$1..$(($1 + words[1] - 1))" --jobs "$(nproc)" \
+      "${words[@]:2}" "${@:2}" || failed+=("${words[0]}")
+  done
+  ((${#failed[@]} == 0)) || die "these modes have failed: ${failed[*]}"
+}
+
 sim() {
   local seeds='' first=1 preset=release
   local -a others=()
   while (($#)); do
     case $1 in
-      mutants) preset=mutants ;;
+      mutants | all) preset=$1 ;;
       --assertions) preset=assertions ;;
       --sanitized) preset=assertions-asan ;;
       --seeds) seeds=${2:-} && shift ;;
@@ -73,14 +90,16 @@ sim() {
     esac
     shift
   done
+  [[ -z $seeds || $preset != all ]] || die "sim all: each mode has its own number of seeds"
   [[ -n $seeds || $preset == mutants ]] || seeds=1000
   [[ -n $seeds ]] || seeds=10000
   [[ $seeds =~ ^[1-9][0-9]*$ && $first =~ ^[0-9]+$ ]] ||
-    die "usage: ./run sim [mutants | --assertions | --sanitized] [--seeds N] [--first S] [OPTION...]"
-  if [[ $preset == mutants && ${others[0]:-} == --mode ]]; then
-    build release muster-sim
-    exec /usr/bin/python3 tests/sim/mutants.py build/release "$seeds" "${others[1]}"
+    die "usage: ./run sim [all | mutants | --assertions | --sanitized] [--seeds N] [--first S] [OPTION...]"
+  if [[ $preset == all ]]; then
+    all_modes "$first" "${others[@]}"
+    return
   elif [[ $preset == mutants ]]; then
+    ((${#others[@]} == 0)) || die "usage: ./run sim mutants [--seeds N]"
     mutants "$seeds"
     return
   fi

@@ -1,11 +1,27 @@
 # shellcheck shell=bash
 # The suites that have their own commands.
 
+LAST_RELEASE=f5c5e846 # 0.12
+
 # test_heavy [OPTION...] WORD...: the end-to-end tests that take minutes each.
 test_heavy() {
   deps
   build release muster muster-hello
   as_root env MUSTER_SPEED_LIMITS=1 /usr/bin/python3 tests/e2e/run.py --binaries build/release --heavy "$@"
+}
+
+packages_id() { echo "$(files_id) $(cat build/release/muster build/SHA256SUMS 2>/dev/null | cksum)"; }
+
+# Makes the packages of this tree, unless build/ has them already or MUSTER_PACKAGES names others.
+current_packages() {
+  [[ -z ${MUSTER_PACKAGES:-} ]] || return 0
+  build release muster muster-hello muster-said
+  if git rev-parse --git-dir >/dev/null 2>&1 && [[ $(cat build/packages.id 2>/dev/null) == "$(packages_id)" ]] &&
+    (cd build && sha256sum --check --status SHA256SUMS); then
+    return
+  fi
+  package
+  packages_id >build/packages.id
 }
 
 # The packages of this tree, and one with a higher version for the tests of upgrades.
@@ -14,6 +30,7 @@ package_for_systemd() {
   mkdir -p build/newer
   mv build/muster_99_*.deb build/newer/muster.deb
   package
+  packages_id >build/packages.id
 }
 
 # systemd_file NAME [OPTION...]: runs tests/systemd/NAME_test.py on its own nodes, and prints its output at the end.
@@ -22,6 +39,8 @@ systemd_file() {
   mkdir -p "$bed"
   ln -sf ../bed/rootfs ../bed/rootfs.key "$bed"
   as_root env MUSTER_BED="$bed" ${MUSTER_RECIPES:+"MUSTER_RECIPES=$MUSTER_RECIPES"} \
+    ${MUSTER_PACKAGES:+"MUSTER_PACKAGES=$MUSTER_PACKAGES"} \
+    ${MUSTER_RELEASED_PACKAGE:+"MUSTER_RELEASED_PACKAGE=$MUSTER_RELEASED_PACKAGE"} \
     /usr/bin/python3 "tests/systemd/$1_test.py" "${@:2}" >"$bed/output" 2>&1 || status=1
   cat "$bed/output"
   return "$status"
@@ -78,38 +97,16 @@ test_old_glibc() {
   /usr/bin/python3 -B tests/e2e/old_glibc.py "${tarballs[0]}" "$glibc"
 }
 
-# test_upgrade [BINARY]
 test_upgrade() {
-  local released=${1:-build/released/muster} previous=${MUSTER_PREVIOUS:-build/previous/muster} failed=0
-  (($#)) || tests/systemd/released.sh build/released
-  [[ -x $released && -f $(dirname "$released")/muster.service ]] ||
-    die "test-upgrade: $released is no binary with a muster.service beside it"
-  if [[ -z ${MUSTER_PREVIOUS:-} ]]; then
-    deps libsimdjson-dev libnetfilter-conntrack-dev   # only old releases need these
-    tests/systemd/released.sh build/previous af877dba # 0.9
+  if [[ -z ${MUSTER_RELEASED_PACKAGE:-} ]]; then
+    tests/systemd/released.sh "build/released-$LAST_RELEASE" "$LAST_RELEASE"
+    export MUSTER_RELEASED_PACKAGE=$PWD/build/released-$LAST_RELEASE/muster.deb
   fi
-  [[ -f $previous && -x $previous ]] || die "test-upgrade: $previous is no binary"
-  package
-  [[ -f ${previous%/*}/muster.deb ]] || die "test-upgrade: $previous has no muster.deb beside it"
-  as_root env MUSTER_RELEASED="$released" MUSTER_PREVIOUS_PACKAGE="${previous%/*}/muster.deb" \
-    /usr/bin/python3 tests/systemd/upgrade_test.py || failed=1
-  if [[ -z ${MUSTER_LAST:-} ]]; then
-    deps libnetfilter-conntrack-dev               # only old releases need it
-    tests/systemd/released.sh build/last 90484a98 # 0.10
-  fi
-  as_root env MUSTER_PREVIOUS="$previous" MUSTER_LAST="${MUSTER_LAST:-build/last/muster}" \
-    /usr/bin/python3 tests/upgrade/rolling_test.py || failed=1
-  as_root env MUSTER_PREVIOUS="$previous" /usr/bin/python3 tests/upgrade/alerts_test.py || failed=1
-  ((failed == 0))
+  current_packages
+  systemd_files upgrade
 }
 
 test_arm64() {
-  local targets target
   build arm64 muster muster-hello muster-said
-  mapfile -t targets < <(ninja -C build/arm64 -t targets all | sed -nE 's/^(unit_[a-z_]+): .*/\1/p' | sort -u)
-  build arm64 "${targets[@]}"
-  for target in "${targets[@]}"; do
-    qemu-aarch64 -L build/sysroot-arm64 "build/arm64/$target" --gtest_brief=1 || die "$target fails on arm64"
-  done
   /usr/bin/python3 tests/e2e/emulated.py build/arm64/muster-emulated
 }

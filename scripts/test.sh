@@ -26,10 +26,10 @@ count_ctest() {
   ((failed == 0))
 }
 
-# ctest_of PRESET LABELS LOG
+# ctest_of PRESET LABELS LOG [OPTION...]
 ctest_of() {
   ctest --test-dir "build/$1" --label-regex "^($2)$" --output-on-failure --no-tests=error --timeout 7200 \
-    -j "$(nproc)" 2>&1 | tee "$3" | sed -unE 's|^ *([0-9]+/[0-9]+) Test +#.*|[\1]|p' || true
+    -j "$(nproc)" "${@:4}" 2>&1 | tee "$3" | sed -unE 's|^ *([0-9]+/[0-9]+) Test +#.*|[\1]|p' || true
   count_ctest "$3"
 }
 
@@ -107,6 +107,52 @@ run_tests() {
   summary
 }
 
+# Prints the end-to-end test files that name a page of the manual, or import a module that does.
+tests_of_pages() {
+  local page='\.md"' modules
+  modules=$(grep -lE "$page" tests/e2e/*.py | xargs basename -s .py | paste -sd '|')
+  grep -lE "$page|^(from|import) ($modules)\b" tests/e2e/*/test_*.py | sed -E 's|tests/e2e/(.*)/(.*)py$|\1.\2|'
+}
+
+installed_manual() {
+  current_packages
+  /usr/bin/python3 -B tests/systemd/package_test.py Manual
+}
+
+docs_build() {
+  test_deps
+  systemd_deps
+  build_tests quick other-tests
+  build release muster muster-hello muster-said made-up-systemd other-clock
+}
+
+# The tests of `./run test all` that read the manual.
+test_docs() {
+  local files
+  begin_steps build/docs-logs
+  step build docs_build
+  if ! has_failed build; then
+    mapfile -t files < <(tests_of_pages)
+    step pages ctest_of quick driver "$LOGS/pages.ctest" --tests-regex '^(commands$|driver\.api\.)'
+    step limits /usr/bin/python3 -B tests/fleet/judges_test.py --quiet
+    step end-to-end end_to_end release "${files[@]}"
+    step package installed_manual
+  fi
+  summary
+}
+
+# The unit tests, the driver tests and the fuzzers' stored inputs. Tests of scripts gain nothing from a sanitizer.
+quick_sanitized_tests() {
+  begin_steps build/quick-asan/test-logs
+  step build build_tests quick-asan other-tests
+  if ! has_failed build; then
+    start_in_background ctest_of quick-asan 'unit|fuzz' "$LOGS/unit.ctest"
+    step driver ctest_of quick-asan driver "$LOGS/driver.ctest" --tests-regex '^driver\.'
+    finish_in_background unit
+  fi
+  summary
+}
+
 # sanitized_tests PRESET
 sanitized_tests() {
   begin_steps "build/$1/test-logs"
@@ -121,10 +167,10 @@ sanitized_tests() {
 }
 
 sanitize() {
-  [[ ${1:-} =~ ^(asan|tsan)$ ]] || die "sanitize: asan or tsan, not '${1:-}'"
+  [[ ${1:-} =~ ^(quick|asan|tsan)$ ]] || die "sanitize: quick, asan or tsan, not '${1:-}'"
   deps libclang-rt-22-dev
   test_deps
-  if [[ $1 == asan ]]; then
+  if [[ $1 != tsan ]]; then
     # Some tests preload a library, which then comes before the sanitizer's own.
     export ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1:verify_asan_link_order=0
     export UBSAN_OPTIONS=print_stacktrace=1 MUSTER_TIME_SCALE=${MUSTER_TIME_SCALE:-3}
@@ -135,5 +181,5 @@ sanitize() {
       exec setarch "$(uname -m)" -R bash -c 'source ./run; sanitized_tests tsan'
     fi
   fi
-  sanitized_tests "$1"
+  if [[ $1 == quick ]]; then quick_sanitized_tests; else sanitized_tests "$1"; fi
 }

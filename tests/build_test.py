@@ -156,27 +156,96 @@ class Steps(WithScripts):
         self.assertEqual(self.last_lines(steps, 1)[-1], "0 passed, 2 failed, 0 skipped")
 
 
-class ReleaseCheck(WithScripts):
-    def check(self, words, status):
-        """Runs release-check on three suites, of which `flaky` needs build/ok and `absent` needs build/here."""
-        return self.bash("source ./real; release_suites() { printf '%s\\n' 'good a' 'flaky b' 'absent c'; }; "
-                         f"release_check {words}", status)
+class Suites(WithScripts):
+    """./run is a stub that notes its command. `b` fails without build/ok, and `c` cannot run without build/here."""
 
-    def test_it_resumes_and_names_what_has_not_passed(self):
+    def setUp(self):
+        super().setUp()
         (self.directory / "run").rename(self.directory / "real")
         self.write({".gitignore": "build\n", "run": """#!/bin/sh
-printf $1 >>build/ran
+echo $1 >>build/ran
+echo "$MUSTER_WERROR" >build/werror
 case $1 in b) test -e build/ok ;; c) test -e build/here || { echo no root; exit 77; } ;; esac
 """})
         self.bash("git init -q; chmod +x run")
-        self.assertIn("flaky: not run (./run b)", self.check("good", 1))
-        output = self.check("", 1)
-        self.assertIn("flaky: FAILED (./run b)\nabsent: not run: no root (./run c)\n", output)
+
+    def ran(self):
+        """Returns the commands that have run since the last call."""
+        return self.bash("touch build/ran; cat build/ran; rm build/ran").split()
+
+    def three(self, command, status):
+        return self.bash("source ./real; release_suites() { printf '%s\\n' 'good a' 'flaky b' 'absent c'; }; "
+                         f"long_suites() {{ release_suites; }}; main {command}", status)
+
+    def test_a_check_resumes_and_names_what_has_not_passed(self):
+        self.assertIn("flaky: not run (./run b)", self.three("release-check good", 1))
+        self.assertRegex(self.three("release-check", 1),
+                         r"flaky: FAILED \(./run b\)\n.* absent: not run: no root \(./run c\)\n")
         self.write({"build/ok": "", "build/here": ""})
-        self.assertIn("0 of 3 suites have not passed", self.check("", 0))
-        self.assertEqual((self.directory / "build/ran").read_text(), "abcbc")
+        self.assertIn("0 of 3 suites have not passed", self.three("release-check", 0))
+        self.assertEqual(self.ran(), list("abcbc"))
         self.write({"changed": ""})
-        self.assertIn("3 of 3 suites have not passed", self.check("--list", 1))
+        self.assertIn("3 of 3 suites have not passed", self.three("release-check --list", 1))
+        self.assertEqual(self.ran(), [])
+
+    def test_the_minutes_of_each_suite_and_their_sum_are_printed(self):
+        self.write({"build/release-check/good.result": "id 4200 passed\n",
+                    "build/release-check/flaky.result": "id 90 FAILED\n"})
+        self.assertEqual(self.three("release-check --list", 1).splitlines()[:4], [
+            " 70.0 min  good: outdated: passed (./run a)", "  1.5 min  flaky: outdated: FAILED (./run b)",
+            "  0.0 min  absent: not run (./run c)", " 71.5 min  in all"])
+
+    def test_a_changed_page_repeats_only_the_suites_that_read_it(self):
+        def repeated_after(name):
+            self.write({name: "changed"})
+            self.bash("source ./real; main release-check")
+            return self.ran()
+        everything = repeated_after("base/a.cpp")
+        self.assertIn("test", everything)
+        self.assertNotIn("test-docs", everything)  # `test all` includes those tests
+        for page in ("README.md", "docs/MASTERS.md", "docs/dev/testing.md", "docs/concepts.svg"):
+            self.assertEqual(repeated_after(page), ["test-docs"], page)
+        for page in ("docs/recipes/redis.md", "docs/INSTALLING.md"):
+            self.assertEqual(repeated_after(page), ["test-docs", "test-recipes"], page)
+        for name in ("docs/openapi.yaml", "systemd/examples/web.yaml", "tests/fixtures/page.md"):
+            self.assertEqual(repeated_after(name), everything, name)
+        self.bash("git add .; source ./real; main release-check")
+        self.assertEqual(self.ran(), [])
+
+    def test_the_simulator_gets_new_seeds_when_the_code_changes(self):
+        def seeds_after(name):
+            self.write({name: "changed"})
+            return self.bash("source ./real; release_suites | grep '^seeds '")
+        first = seeds_after("base/a.cpp")
+        self.assertEqual(seeds_after("README.md"), first)
+        self.assertNotEqual(seeds_after("base/b.cpp"), first)
+
+    def test_a_check_keeps_the_warning_setting_of_the_existing_build(self):
+        self.write({"build/release/settings": "MUSTER_WERROR=ON 123 456\n"})
+        self.three("release-check good", 1)
+        self.assertEqual((self.directory / "build/werror").read_text(), "ON\n")
+
+    def test_long_tests_begin_with_the_suite_that_ran_longest_ago(self):
+        self.three("long-tests good flaky", 1)
+        self.bash("touch -d yesterday build/long-tests/flaky.log changed")
+        self.three("long-tests", 1)
+        self.assertEqual(self.ran(), list("abcba"))
+
+    def test_packages_are_made_again_only_after_a_change(self):
+        def made_after(command):
+            self.bash(f"""source ./real; mkdir -p build/release; touch build/release/muster; {command}
+                build() {{ :; }}
+                package() {{ (cd build; echo package | tee -a ran >a.deb; sha256sum a.deb >SHA256SUMS); }}
+                current_packages""")
+            return bool(self.ran())
+        commands = ("true", "true", "touch README.md", "echo >build/release/muster", "rm build/a.deb", "true")
+        self.assertEqual(list(map(made_after, commands)), [True, False, True, True, True, False])
+
+    def test_the_tests_that_read_the_manual_are_found(self):
+        found = self.bash(f"cd {ROOT}; source ./run; tests_of_pages").split()
+        self.assertLessEqual({"documentation.test_readme.", "documentation.test_firewall.",
+                              "replication.test_disaster."}, set(found))
+        self.assertNotIn("replication.test_released.", found)
 
 
 if __name__ == "__main__":

@@ -91,6 +91,21 @@ class Commands(unittest.TestCase):
         listed = re.findall(r"(?m)^  ([a-z0-9-]+)", self.run_script("help", "all").stdout)
         self.assertEqual(set(commands), set(listed))
 
+    def test_every_suite_is_a_command_and_has_its_own_name(self):
+        commands = re.findall(r"(?m)^    ([a-z0-9-]+)\)", (ROOT / "run").read_text())
+        for lister in ("release_suites", "long_suites"):
+            script = f"source ./run; code_id() {{ echo 0; }}; {lister}"
+            lines = subprocess.check_output(["bash", "-c", script], cwd=ROOT, text=True).splitlines()
+            suites = dict(line.split()[:2] for line in lines)
+            self.assertEqual(len(suites), len(lines))
+            self.assertLessEqual(set(suites.values()), set(commands))
+
+    def test_sim_all_has_every_random_mode(self):
+        modes = re.search(r'IsMember\(\{("agents".*?)\}', (ROOT / "tests/sim/main.cpp").read_text(), re.DOTALL)[1]
+        listed = subprocess.check_output(["bash", "-c", 'source ./run; echo "${SIM_MODES[@]%% *}"'], cwd=ROOT,
+                                         text=True)
+        self.assertCountEqual([*listed.split(), "week"], re.findall(r"\w+", modes))
+
     def test_refuses_an_unknown_command_by_name(self):
         done = self.run_script("frobnicate")
         self.assertEqual(done.returncode, 1)

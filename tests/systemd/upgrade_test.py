@@ -317,11 +317,14 @@ class Upgrade(Cluster):
         self.assertEqual(self.finished_runs("failing"), [("failed", 1)])
         self.assertEqual(self.events("failing", began), [("n2", "start")])
 
-        # `demote` runs after a crash. It fails, so the standby on n4 must wait, and the restarted member is promoted.
+        # `demote` runs after a crash. It fails, so the standby on n4 must wait until it succeeds.
         self.shell("n5", f"touch /srv/busy; kill -KILL {self.process('db', 'n5')}")
-        self.until("a promotion", lambda: any(event == "promote" for _, event in self.events("db", began)))
-        self.assertEqual(self.events("db", began), [("n5", "refuse"), ("n5", "start"), ("n5", "promote")])
+        self.until("the failure to be listed", lambda: any("demote has failed" in one for one in self.problems("n1")))
+        self.until("two repeats", lambda: self.events("db", began).count(("n5", "refuse")) >= 3)
+        self.assertEqual(set(self.events("db", began)), {("n5", "refuse"), ("n5", "start")})
         self.shell("n5", "rm /srv/busy")
+        self.until("the standby's promotion", lambda: ("n4", "promote") in self.events("db", began))
+        self.assertNotIn(("n5", "promote"), self.events("db", began))
 
         self.until("the end of slow", lambda: not self.runs("n1", slow))
         self.assertEqual(self.events("slow", began), [("n1", "end")])

@@ -270,10 +270,9 @@ std::string Healer::why_no_second(const Placement& first, bool has_steady_instan
   if (record_.spec.restart.elsewhere == true) return "";
   if (first.exclusive && first.status.pid != 0 && !is_failing(first))
     return std::string("its exclusive process is not stopped while it runs; ") + kUnreadyRemedy;
-  // Clients could write to both, and only one of them stays. Replicas expect siblings.
-  if (record_.replicas() == 1 && has_data_volume(record_.spec) &&
-      is_replaced_at_home(record_.spec) && first.status.pid != 0 && !is_failing(first) &&
-      !record_.spec.group)
+  // Clients could write to both, and only one of them stays.
+  if (has_data_volume(record_.spec) && is_replaced_at_home(record_.spec) && first.status.pid != 0 &&
+      !is_failing(first) && !record_.spec.group)
     return "it keeps data, so it gets no second instance while it runs";
   if (first.was_ready && !has_steady_instance)
     return "it gets no spare while no other instance is ready";

@@ -186,7 +186,7 @@ TEST_F(Heals, AnExclusiveProcessIsNotStoppedInItsFirstStartOnANode) {
   EXPECT_NE(alert("WorkloadDown").find(kUnreadyRemedy), std::string::npos);
 }
 
-TEST_F(Heals, OnlyAReplicaWithAVolumeGetsASecondInstanceWhileItRuns) {
+TEST_F(Heals, AnInstanceWithAVolumeGetsNoSecondOneWhileItRuns) {
   for (const std::uint32_t replicas : {1U, 2U}) {
     WorkloadSpec notes = on_n4(service("web", replicas));
     notes.host_volumes = {"data"};
@@ -195,8 +195,8 @@ TEST_F(Heals, OnlyAReplicaWithAVolumeGetsASecondInstanceWhileItRuns) {
     unready = {replicas == 1 ? "n5" : "n6"};
     world->power_off("n4");
     world->run_for(10min);
-    EXPECT_EQ(nodes_of(), replicas == 1 ? Nodes{"n5"} : (Nodes{"n5", "n7"}));
-    EXPECT_EQ(extra(), replicas);
+    EXPECT_EQ(nodes_of(), replicas == 1 ? Nodes{"n5"} : (Nodes{"n5", "n6"}));
+    EXPECT_EQ(extra(), 1U);
   }
 }
 

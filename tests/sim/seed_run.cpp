@@ -277,7 +277,7 @@ class SeedRun {
       if (record.roll.pause == Pause::Failed)
         world_->write(leader, SteerRollout{name, RolloutOrder::Resume});
       if (record.failed_release) world_->write(leader, Acknowledge{.workload = name, .node = {}});
-      // A drain does not hand over to a standby whose promotion has failed, unless it is repeated.
+      // Only a repeated drain gives up a healthy member for a standby whose promotion has failed.
       const Placements members = placements_of(state, name);
       const auto active = std::ranges::find_if(members, &Placement::active);
       const auto may_take_over = [](const Placement* one) {
@@ -303,7 +303,7 @@ class SeedRun {
                                [](const auto& entry) { return entry.second.roll.open(); });
   }
 
-  // A new instance that has crashed must stay ready for up to a quarter of its rollout's deadline.
+  // A new instance that has crashed may crash again, so its rollout watches it for longer.
   [[nodiscard]] Duration longest_proof() const {
     const NodeName leader = world_->coordinator();
     if (leader.empty()) return {};
@@ -326,7 +326,6 @@ class SeedRun {
     if (in_steps && !go_on(calm + std::chrono::seconds(5))) return;
     std::string apart = world_->membership_disagreement();
     std::string differ = world_->disagreement();
-    bool has_agreed = differ.empty();  // later, a write may be on its way at any moment
     Duration proof{};
     while ((!differ.empty() || may_need_operator()) &&
            world_->now() - calm < (apart.empty() ? rest + proof : bound)) {
@@ -340,18 +339,24 @@ class SeedRun {
         report_.members_after = seconds(world_->now() - calm);
       }
       differ = world_->disagreement();
-      has_agreed = has_agreed || differ.empty();
     }
     report_.converged_after = seconds(world_->now() - calm);
-    if (!has_agreed) return missed("after healing all agree within a bound", differ);
+    const char* const rule = "after healing all agree within a bound";
+    if (!apart.empty()) return missed(rule, apart);
+    if (!expect_agreement(rule)) return;
     if (!go_on(std::max(end, world_->now() + std::chrono::seconds(5)))) return;
-    // What was just decided reaches the other masters with the next heartbeat.
+    if (expect_agreement("who agrees stays so while nothing happens")) world_->check_acknowledged();
+  }
+
+  // What was just decided reaches the other masters with the next heartbeat.
+  bool expect_agreement(const std::string& rule) {
     const Instant last = world_->now() + std::chrono::seconds(1);
+    std::string differ;
     while (!(differ = world_->disagreement()).empty() && world_->now() < last) {
-      if (!go_on(world_->now() + kSlice)) return;
+      if (!go_on(world_->now() + kSlice)) return false;
     }
-    if (!differ.empty()) return missed("who agrees stays so while nothing happens", differ);
-    world_->check_acknowledged();
+    if (!differ.empty()) missed(rule, differ);
+    return differ.empty();
   }
 
   void hear_out(Alarms& alarms) {

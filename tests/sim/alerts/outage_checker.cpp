@@ -84,7 +84,7 @@ bool OutageChecker::has_recovered(const ClusterState& state, const Firing& firin
   const std::string workload(text_in(firing.alert.labels, "workload"));
   const auto record = state.workloads.find(workload);
   if (record == state.workloads.end() || !is_wanted(state, record->second)) return true;
-  // It may have been stopped and applied again since the last look.
+  // Deleting a workload ends its incident, even if the same name is applied again a moment later.
   if (std::ranges::any_of(state.events, [&](const EventRecord& event) {
         return event.sequence > firing.after_event && event.kind == "workload-stopped" &&
                event.workload() == workload;

@@ -70,7 +70,7 @@ std::size_t AvailabilityChecker::required(const ClusterState& state,
   const bool one_per_node = spec->port != 0 || spec->on_every_node || spec->group;
   std::size_t wanted = spec->on_every_node ? nodes : record.replicas();
   wanted = one_per_node ? std::min(wanted, nodes) : nodes == 0 ? 0 : wanted;
-  // A member does not leave its data on a node that is drained.
+  // A member waits for its drained node: the node comes back, and another one has no data.
   if (spec->group && is_replaced_at_home(*spec)) {
     std::map<std::uint32_t, NodeName> homes;
     for (const IndexHome& home : record.homes) homes[home.index] = home.node;
@@ -86,20 +86,32 @@ std::size_t AvailabilityChecker::required(const ClusterState& state,
   return spec->floating_address ? std::min<std::size_t>(wanted, 1) : wanted;
 }
 
+// Whether the instance is not ready, and only an operator may replace it.
+bool AvailabilityChecker::must_stay(const WorkloadRecord& record, const Placement& one) const {
+  if (one.lost || one.status.phase == Phase::Ready) return false;
+  const WorkloadSpec& spec = record.spec;
+  // A move would leave data behind, which a single instance that has served may have undeclared.
+  const bool is_single = record.replicas() == 1 && spec.restart.elsewhere != true;
+  if (sick_.contains(one.node) && (keeps_data(spec) || (is_single && one.was_ready))) return true;
+  // A paused rollout changes nothing, so a member that it has already replaced stays as it is.
+  return record.roll.pause != Pause::No && spec.group && is_replaced_at_home(spec) &&
+         one.revision != record.roll.stable;
+}
+
 bool AvailabilityChecker::is_held_with_alert(const ClusterState& state,
-                                             const WorkloadRecord& record) const {
+                                             const WorkloadRecord& record,
+                                             std::size_t missing) const {
   if (state.brake) return fires(state, "alertname", "BrakeEngaged");
   const bool flaps = record.setbacks.size() >= Brakes().flaps;
-  // A single instance that has been ready stays on its node, and so does one with data.
-  const bool stays = std::ranges::any_of(placements_of(state, record.spec.name), [&](auto* one) {
-    const bool is_single = record.replicas() == 1 && record.spec.restart.elsewhere != true;
-    return !one->lost && sick_.contains(one->node) && one->status.phase != Phase::Ready &&
-           ((is_single && one->was_ready) || keeps_data(record.spec));
-  });
-  // A paused rollout keeps the new revision of a member that it has replaced on its own node.
-  const bool is_paused =
-      record.roll.pause != Pause::No && record.spec.group && is_replaced_at_home(record.spec);
-  return (flaps || stays || is_paused || needs_operator(state, record.spec)) &&
+  const auto is_held = [&](const Placement* one) { return must_stay(record, *one); };
+  const Placements all = placements_of(state, record.spec.name);
+  const auto held = static_cast<std::size_t>(std::ranges::count_if(all, is_held));
+  // One instance is enough for a floating IP, so a held instance does not excuse the others.
+  const bool has_successor =
+      record.spec.floating_address && std::ranges::any_of(all, [&](const Placement* one) {
+        return failover::is_ready(*one) && !sick_.contains(one->node);
+      });
+  return (flaps || (held >= missing && !has_successor) || needs_operator(state, record.spec)) &&
          fires(state, "workload", record.spec.name);
 }
 
@@ -146,7 +158,7 @@ void AvailabilityChecker::observe(bool calm) {
     Watched& watched = watched_[name];
     const std::size_t actual = serving(record);
     const std::size_t least = required(state, record);
-    const bool is_short = actual < least && !is_held_with_alert(state, record);
+    const bool is_short = actual < least && !is_held_with_alert(state, record, least - actual);
     const bool wanted = record.spec.on_every_node ? least != 0 : record.replicas() != 0;
     const bool silent = actual == 0 && wanted && !fires(state, "workload", name);
     watched.short_since = is_short ? std::min(watched.short_since, now) : kNever;

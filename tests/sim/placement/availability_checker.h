@@ -40,8 +40,9 @@ class AvailabilityChecker {
   };
   [[nodiscard]] std::size_t serving(const WorkloadRecord& record) const;
   [[nodiscard]] std::size_t required(const ClusterState& state, const WorkloadRecord& record) const;
-  [[nodiscard]] bool is_held_with_alert(const ClusterState& state,
-                                        const WorkloadRecord& record) const;
+  [[nodiscard]] bool must_stay(const WorkloadRecord& record, const Placement& one) const;
+  [[nodiscard]] bool is_held_with_alert(const ClusterState& state, const WorkloadRecord& record,
+                                        std::size_t missing) const;
   void report_violation(const char* rule, const ClusterState& state, const WorkloadRecord& record,
                         const std::string& what);
 

@@ -32,14 +32,14 @@ bool has_failed(const WorkloadRecord& record, const Placement& placement) {
          (failover::is_failing(placement) && (record.replicas() > 1 || restart.attempts != 0));
 }
 
-// Whether the instance is a spare or a replacement, or is one too many. An original that is not
-// ready is kept beside its replacement, unless that has become the active member and must stay.
+// Whether the instance is a spare or a replacement, or is one too many.
 bool is_needless(const ClusterState& state, const WorkloadRecord& record,
                  const Placement& placement) {
   const Placements all = placements_of(state, placement.workload);
   const auto is_original = [&](const Placement* other) {
     return other->instance == placement.replaces && other->wanted == Wanted::Run;
   };
+  // An unready original may go once its replacement is active: the other choice is a failover.
   const auto has_its_role = [&](const Placement* other) {
     return other->replaces == placement.instance && other->active;
   };
@@ -49,6 +49,13 @@ bool is_needless(const ClusterState& state, const WorkloadRecord& record,
   return placement.is_second || std::ranges::any_of(all, is_original) ||
          ((placement.status.phase == Phase::Ready || std::ranges::any_of(all, has_its_role)) &&
           std::cmp_greater_equal(ready, record.replicas()));
+}
+
+// Without a probe, "ready" only means "started", so a crash in the first seconds is a failed start.
+bool had_served(const Placement& before, const Placement& after) {
+  const bool has_crashed =
+      failover::is_failing(after) || after.status.restarts != before.status.restarts;
+  return failover::has_served(after) || (failover::has_served(before) && !has_crashed);
 }
 
 }  // namespace
@@ -64,7 +71,7 @@ bool EndChecker::may_stop(const ClusterState& state, const Placement& placement)
                                !node->second.conditions.empty() ||
                                unwanted_.contains(placement.instance);
   const auto scaled = scaled_down_below_.find(placement.workload);
-  // It waits for a lease that it cannot get, so the instance goes back to the former node.
+  // The successor in a move that was called off has no process yet, so its stop interrupts nothing.
   const BoxedOptional<FailedRelease>& release = record->second.failed_release;
   const bool is_called_back = release && release->called_off && release->node != placement.node &&
                               placement.exclusive && placement.status.pid == 0;
@@ -89,8 +96,7 @@ void EndChecker::check_stops(const ClusterState& state, std::vector<std::string>
   });
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
     if (was == nullptr || is == nullptr || was->second.wanted == is->second.wanted) return;
-    // An instance without a probe that crashes in its first seconds has not served.
-    if (!failover::has_served(is->second) || may_stop(state_, was->second) ||
+    if (!had_served(was->second, is->second) || may_stop(state_, was->second) ||
         may_stop(state, is->second))
       return;
     wrong.push_back(failover::instance_status_text(was->second) +
@@ -100,8 +106,7 @@ void EndChecker::check_stops(const ClusterState& state, std::vector<std::string>
 
 void EndChecker::on_answer(const rpc::HeartbeatAck& ack, const Host& holder, Instant asked,
                            Instant now) {
-  // A member gives its lease back when its process ends, so what was asked for before its present
-  // process started is void. A partition may have delayed that request until now.
+  // A member returns its lease when its process ends, so earlier grants do not cover the next one.
   std::map<InstanceId, Instant> started;
   for (const auto& [pid, process] : holder.processes) {
     if (!process.exclusive) started[process.instance] = process.started;
@@ -135,7 +140,7 @@ std::vector<std::string> EndChecker::on_state(const ClusterState& state, const W
     if (!placement.lost || record == state.workloads.end() || node == state.nodes.end()) return;
     if (record->second.revision != placement.revision || record->second.roll.open()) return;
     if (node->second.state != NodeState::Failed || node->second.vacates()) return;
-    // A standby whose process has crashed has given its lease back.
+    // A crashed standby has no process and has returned its lease, so nothing can run twice.
     if (!before.exclusive && before.status.standing == Standing::Standby &&
         before.status.phase == Phase::Backoff)
       return;
@@ -188,14 +193,14 @@ bool EndChecker::has_cause_in_lease(const Host& host, const Process& process,
 
 std::string EndChecker::judge(const Host& host, const Process& process, Instant now) const {
   const auto found = state_.placements.find(process.instance);
-  if (host.leaving || process.hook_failed || process.fails_liveness ||
-      found == state_.placements.end())
-    return "";
+  if (host.leaving || process.hook_failed || found == state_.placements.end()) return "";
   const Placement& placement = found->second;
   const auto record = state_.workloads.find(placement.workload);
   if (placement.wanted == Wanted::Stop || record == state_.workloads.end()) return "";
   const WorkloadSpec& spec = failover::spec_of(record->second, placement.revision);
   if (is_configured(spec)) return "";  // ConfigChecker covers restarts for files
+  // The operator has asked for a restart after this many failed liveness probes in a row.
+  if (spec.liveness && process.liveness_failures >= spec.liveness->failure_threshold) return "";
   // An agent may receive a decision late, after the masters have reversed it.
   const auto unwanted = unwanted_.find(placement.instance);
   const bool lost = unwanted != unwanted_.end() && unwanted->second >= process.started;

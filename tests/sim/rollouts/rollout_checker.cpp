@@ -166,6 +166,7 @@ void RolloutChecker::check_placed(const ClusterState& state, const WorkloadRecor
     if (placement.is_second || ends_beside_it) continue;
     const bool is_bad =
         placement.revision == record.revision && (behaviour == "crashes" || behaviour == "refused");
+    // A stopping instance only finishes its requests, and a long one must not hold up a rollback.
     all += placement.wanted == Wanted::Run;
     bad += is_bad;
     placed = placed || id >= first;
@@ -191,7 +192,7 @@ void RolloutChecker::check_end(const ClusterState& state, const WorkloadRecord& 
   const auto is_down = [&](const auto& master) { return !world_.alive(master.first); };
   if (state.coordinator == wrong_clock_ && std::ranges::any_of(state.masters, is_down))
     progress_at_ = world_.now();
-  // A new instance that has died with its node proves nothing, so the next one may get a deadline.
+  // A node failure says nothing about the revision, so the next instance gets a whole deadline.
   const auto has_died = [&](const Placement* one) {
     return one->revision == record.revision && !one->lost && !world_.alive(one->node) &&
            one->rollout_health == RolloutHealth::None;

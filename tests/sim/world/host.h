@@ -42,7 +42,7 @@ struct Process {
   std::uint64_t acts_with = 0;        // the fencing token with which it began to, last
   Instant hook_ran = Instant::min();  // last
   bool hook_failed = false;
-  bool fails_liveness = false;  // the last result of its liveness probe
+  int liveness_failures = 0;    // in a row
   bool was_pausable = false;    // by the last word of its agent to the second fencer
   bool stored_active = true;    // the agent that has adopted it knew that its promotion was over
   Instant guarded_at = kNever;  // when its agent last said that it may be active

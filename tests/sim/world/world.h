@@ -278,7 +278,7 @@ class World {
   void pause(HostId id, Process& process);
   void run_fencer(HostId id, InstanceId instance, std::uint64_t round);
   static void forge_confirmations(const Host& host, rpc::HeartbeatAck& ack);
-  void check_end(HostId id, Process& process);  // muster is about to end it
+  void check_end(HostId id, Process& process, agent::Signal signal);  // muster is about to send it
   void add_address(HostId id, std::uint64_t life, InstanceId instance);
   void clear_volatile_state(Host& host);  // that ran there
 

@@ -47,16 +47,17 @@ void World::observe(HostId id) {
   compare_views(id);
 }
 
-void World::check_end(HostId id, Process& process) {
+void World::check_end(HostId id, Process& process, agent::Signal signal) {
   if (std::exchange(process.judged, true)) return;
-  // Without a majority of the masters, an exclusive process gets the rest of its lease to exit.
   constexpr std::chrono::seconds kReturnIsKnownAfter{2};
   const auto masters =
       std::ranges::count_if(hosts_, [](const Host& one) { return one.options.info.master; });
   const auto left = std::ranges::count_if(hosts_, [&](const Host& one) {
     return one.options.info.master && one.left_until > now() - kReturnIsKnownAfter;
   });
-  if (process.exclusive && left > 1 && 2 * left > masters) return;
+  // When the site is shut down, nobody can renew a lease, and a clean stop is better than a kill.
+  const bool is_clean = signal == agent::Signal::Terminate && process.paused_since == kNever;
+  if (process.exclusive && is_clean && left > 1 && 2 * left > masters) return;
   std::string wrong = ends_of_processes_.judge(hosts_[id], process, now());
   if (!wrong.empty())
     violations_.add(

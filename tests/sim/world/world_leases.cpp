@@ -102,7 +102,7 @@ void World::run_fencer(HostId id, InstanceId instance, std::uint64_t round) {
       pause(id, process);
       continue;
     }
-    check_end(id, process);
+    check_end(id, process, agent::Signal::Kill);
     process.killed = true;
     end_process(id, pid, rng_.below(kEndTakes), "signal 9");
   }

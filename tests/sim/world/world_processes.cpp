@@ -110,7 +110,7 @@ void World::act(HostId id, Host& host, agent::SignalProcess& effect) {
     services_.terminated(id, effect, id_of(leader), hosts_[id_of(leader)].well_since, now());
   }
   if (const auto found = host.processes.find(effect.pid); found != host.processes.end())
-    check_end(id, found->second);
+    check_end(id, found->second, effect.signal);
   if (const auto found = host.processes.find(effect.pid); found != host.processes.end()) {
     if (on_sigkill && effect.signal == agent::Signal::Kill) on_sigkill(found->second);
     if (exits_after && effect.signal == agent::Signal::Terminate)
@@ -148,7 +148,7 @@ void World::act(HostId id, Host& host, agent::RunProbe& effect) {
       });
   for (auto& [pid, process] : host.processes) {
     if (process.instance == effect.instance && effect.role == health::ProbeRole::Liveness)
-      process.fails_liveness = !runs;
+      process.liveness_failures = runs ? 0 : process.liveness_failures + 1;
   }
   const auto result = runs ? health::CheckResult::Passed : health::CheckResult::Failed;
   post(id, host.life, kCheck,

@@ -154,6 +154,7 @@ muster_sim_test(leases.thaw_unconfirmed --mode leases --seeds 1..200 --seconds 6
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")
 set_tests_properties(sim.leases.thaw_unconfirmed
                      PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*(never two|fencing tokens only grow)")
+muster_sim_test(units --mode units --seeds 1..100 --seconds 60)
 # Twice as many seeds as there are pairs of a command and a situation.
 muster_sim_test(operations --mode operations --seeds 1..480)
 # Rare orders of events: a standby that is back on its old stream (3508), that is removed (3477) or that returns after a
@@ -183,7 +184,7 @@ muster_sim_seeds(config SEEDS 544 4740)
 # An end that went unheard: in the write that upgrades, and by a coordinator that was deposed.
 muster_sim_seeds(alerts SEEDS 559 1675 2824 4858 OPTIONS --seconds 45)
 # What `./run test` runs without optimization.
-foreach(mode consensus leases operations healing alerts services config rollouts everything)
+foreach(mode consensus leases units operations healing alerts services config rollouts everything)
   muster_sim_test(short.${mode} --mode ${mode} --seed 1)
   set_tests_properties(sim.short.${mode} PROPERTIES LABELS short)
 endforeach()

@@ -219,6 +219,7 @@ int run(const Arguments& arguments) {
   if (arguments.mode == "operations") options.mode = Mode::Operations;
   if (arguments.mode == "healing") options.mode = Mode::Healing;
   if (arguments.mode == "leases") options.mode = Mode::Leases;
+  if (arguments.mode == "units") options.mode = Mode::Units;
   options.without_margin = arguments.without_margin;
   options.thaws_unconfirmed = arguments.thaws_unconfirmed;
   options.tail_of_all = arguments.tail != 0;
@@ -271,6 +272,7 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(1, 60'000));
   app.add_option("--mode", arguments.mode,
                  "agents: whole ones; leases: with exclusive workloads, groups and addresses;\n"
+                 "units: the same as leases, with systemd units;\n"
                  "alerts: with rules that fire and receivers that fail;\n"
                  "services: with lists of services, and copies that drain;\n"
                  "config: with versions that go out in steps, and copies with files;\n"
@@ -280,8 +282,9 @@ int main(int argc, char** argv) {
                  "healing: one node answers late or never, or programs fail only there;\n"
                  "week: what an operator's week costs so many whole agents;\n"
                  "consensus: of masters nothing but that, and much more of it")
-      ->check(CLI::IsMember({"agents", "leases", "alerts", "services", "config", "rollouts",
-                             "everything", "operations", "healing", "week", "consensus"}))
+      ->check(
+          CLI::IsMember({"agents", "leases", "units", "alerts", "services", "config", "rollouts",
+                         "everything", "operations", "healing", "week", "consensus"}))
       ->capture_default_str();
   app.add_option("--copies", arguments.copies, "of a week's workloads, for each node")
       ->check(CLI::Range(1, 100))

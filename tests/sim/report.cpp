@@ -32,6 +32,7 @@ std::string command_of(const SeedOptions& options) {
   std::string command = "muster-sim";
   if (options.mode == Mode::Consensus) command += " --mode consensus";
   if (options.mode == Mode::Leases) command += " --mode leases";
+  if (options.mode == Mode::Units) command += " --mode units";
   if (options.mode == Mode::Alerts) command += " --mode alerts";
   if (options.mode == Mode::Services) command += " --mode services";
   if (options.mode == Mode::Config) command += " --mode config";

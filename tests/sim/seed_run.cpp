@@ -19,6 +19,21 @@ constexpr Duration kSlice = std::chrono::milliseconds(100);
 constexpr Duration kRestarts = std::chrono::seconds(27);
 constexpr Duration kSteps = std::chrono::seconds(100);  // of a version that nobody promotes
 
+bool has_leases(Mode mode) { return mode == Mode::Leases || mode == Mode::Units; }
+
+// A unit has the same file on all nodes.
+UnitFile random_unit_file(std::uint64_t seed, const std::string& unit) {
+  Rng rng(seed ^ fnv1a64(unit.substr(0, unit.find('@'))));
+  UnitFile file;
+  if (rng.chance(75)) file.restart = rng.chance(50) ? "always" : "on-failure";
+  if (rng.chance(30)) file.restart_delay = std::chrono::seconds(2);
+  if (rng.chance(30)) file.start_limit_burst = 2;
+  if (rng.chance(50)) file.ready_after = rng.below(std::chrono::milliseconds(500));
+  file.ignores_sigterm = rng.chance(50);
+  file.stop_timeout = std::chrono::seconds(3);
+  return file;
+}
+
 // Somebody applies and stops workloads, through any agent that runs.
 class Client {
  public:
@@ -43,7 +58,7 @@ class Client {
     const auto& names = world_.names();
     const NodeName& node = names[static_cast<std::size_t>(rng_.below(names.size()))];
     if (!world_.alive(node)) return;
-    if (mode_ == Mode::Leases) return ask_for_leased(node);
+    if (has_leases(mode_)) return ask_for_leased(node);
     WorkloadSpec spec;
     spec.name = "w" + std::to_string(rng_.below(std::uint64_t{3}));
     if (rng_.chance(15)) {
@@ -93,6 +108,13 @@ class Client {
       spec.group = GroupSpec{1, {"flaky"}, {"flaky"}, {}, std::chrono::seconds(5), {}, false};
     if (kind != 0 && rng_.chance(50)) spec.on_release = {"flaky"};
     spec.await_release = !spec.on_release.empty() && rng_.chance(50);
+    if (mode_ == Mode::Units) {
+      spec.command.clear();
+      spec.driver = "systemd";
+      spec.unit = spec.name + (kind == 3 ? "@.service" : ".service");
+      spec.restart.attempts = 1;
+      spec.restart.moves = 100;  // a unit at its start limit is moved, and never given up
+    }
     const std::uint64_t what = rng_.below(std::uint64_t{20});
     world_.write(node, what == 0   ? CommandBody(StopWorkload{spec.name})
                        : what == 1 ? CommandBody(SwitchOver{"w2", other})
@@ -128,12 +150,16 @@ class SeedRun {
     world.without_margin = options_.without_margin;
     world.thaws_unconfirmed = options_.thaws_unconfirmed;
     // Two clocks differ by the bound at most.
-    if (options_.mode == Mode::Leases) world.skew_ppm = failover::kDriftPerMille * 1000 / 2 - 50;
+    if (has_leases(options_.mode)) world.skew_ppm = failover::kDriftPerMille * 1000 / 2 - 50;
     world_.emplace(world, rng_.next());
     for (const NodeName& name : world_->names()) {
-      if (options_.mode == Mode::Leases)
+      if (options_.mode == Mode::Units) world_->configure(name).info.drivers = {"systemd"};
+      if (has_leases(options_.mode))
         world_->configure(name).coordinator_address = {"10.9.0.9/24", "eth0"};
     }
+    world_->unit_file = [seed = options_.seed](const NodeName& /*node*/, const std::string& unit) {
+      return random_unit_file(seed, unit);
+    };
     if (traced) world_->trace().keep();
     report_.seed = options_.seed;
     report_.nodes = world.nodes;
@@ -148,7 +174,7 @@ class SeedRun {
     Client client(*world_, rng_.next(), options_.mode);
     const Instant begun = world_->now();
     const Instant calm = begun + options_.time * 2 / 3;
-    if (options_.mode == Mode::Leases) {
+    if (has_leases(options_.mode)) {
       world_->runs_hook = [this, calm](const NodeName& /*node*/, const agent::RunHook& order) {
         return flaky_result(order, calm);
       };
@@ -297,7 +323,7 @@ class SeedRun {
   // Hooks go on failing, so an open rollout may still fail. disagreement() does not see that of a
   // workload that is unplaceable for the moment.
   [[nodiscard]] bool may_need_operator() const {
-    const NodeName leader = options_.mode == Mode::Leases ? world_->coordinator() : "";
+    const NodeName leader = has_leases(options_.mode) ? world_->coordinator() : "";
     return !leader.empty() &&
            std::ranges::any_of(world_->node(leader).master()->state().workloads,
                                [](const auto& entry) { return entry.second.roll.open(); });

@@ -18,6 +18,7 @@ namespace muster::sim {
 enum class Mode {
   Agents,    // whole agents
   Leases,    // the same with exclusive workloads, groups, addresses and drains
+  Units,     // the same as Leases with systemd units in place of commands
   Alerts,    // the same as Agents with alerts that come and go: alarms.h
   Services,  // the same as Agents with workloads that have ports, share services and drain
   Config,    // whole agents with versions that go out in steps, and copies with files: configurer.h

@@ -19,6 +19,7 @@
 #include "collector/history/history.h"
 #include "log_disk.h"
 #include "network.h"
+#include "systemd.h"
 #include "tests/sim/membership/membership_checker.h"
 
 namespace muster::sim {
@@ -50,6 +51,7 @@ struct Process {
   Instant listens_at{};
   bool killed = false;
   bool judged = false;  // its end, by the EndChecker
+  std::string unit{};   // whose main process it is; empty if the agent has started it itself
 };
 
 // A floating address that the driver was told to hold.
@@ -86,6 +88,8 @@ struct InstanceDisk {
 
 // Socket buffers of the kernel: datagrams beyond these are lost while the agent stands still.
 inline constexpr std::size_t kDatagramsKept = 200;
+
+struct UnitDriver;  // world_units.cpp
 
 struct Host {
   agent::NodeOptions options;
@@ -140,6 +144,9 @@ struct Host {
   std::map<InstanceId, std::uint64_t> fencer_rounds;  // only the newest timer of each counts
   std::map<InstanceId, Floating> addresses;
   StreamId next_accepted = 0;
+  std::shared_ptr<Systemd> systemd;                        // of this boot; null until it is needed
+  std::shared_ptr<UnitDriver> unit_driver;                 // of this agent; likewise
+  std::map<std::string, agent::StartProcess> unit_owners;  // the instance that each unit runs for
 
   // For the checkers.
   Instant well_since = kNever;                 // running, not frozen, not slow, not leaving

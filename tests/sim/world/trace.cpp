@@ -81,6 +81,10 @@ struct Describe {
     return "process " + std::to_string(event.pid) + " of instance " +
            std::to_string(event.instance) + " started";
   }
+  std::string operator()(const agent::ProcessChanged& event) const {
+    return "instance " + std::to_string(event.instance) + " has process " +
+           std::to_string(event.pid) + (event.why.empty() ? "" : ": " + event.why);
+  }
   std::string operator()(const agent::ProcessExited& event) const {
     return "process " + std::to_string(event.pid) + " of instance " +
            std::to_string(event.instance) + " ended: " + event.how;

@@ -5,7 +5,7 @@
 // clock; the same seed gives the same trace. Parts: world.cpp (time, driving, questions),
 // world_hosts.cpp (lives, freezing, clocks), world_network.cpp, world_disk.cpp,
 // world_processes.cpp, world_files.cpp, world_leases.cpp (fencers, addresses, never twice),
-// world_checks.cpp (what the checkers are told).
+// world_units.cpp (systemd), world_checks.cpp (what the checkers are told).
 #pragma once
 
 #include <cstdint>
@@ -31,6 +31,10 @@
 #include "timeline.h"
 #include "trace.h"
 #include "violations.h"
+
+namespace muster::agent {
+class UnitInstances;
+}  // namespace muster::agent
 
 namespace muster::sim {
 
@@ -83,6 +87,12 @@ class World {
   void thaw(const NodeName& name);
   void slow(const NodeName& name, Duration cost);  // of each event; zero: as fast as usual
   void kill_process(const NodeName& node, std::int64_t pid);  // SIGKILL to one workload process
+
+  // --- units: world_units.cpp ---
+  // For what an administrator does with `systemctl`. It ends with kill_node() and power_off().
+  [[nodiscard]] Systemd& systemd(const NodeName& name) { return systemd_of(id_of(name)); }
+  // Returns nothing if the node lacks the unit. If unset, every unit has systemd's defaults.
+  std::function<std::optional<UnitFile>(const NodeName&, const std::string& unit)> unit_file;
 
   // --- after the loss of all masters: world_restore.cpp ---
   [[nodiscard]] ClusterState state_on_disk(const NodeName& name) const;
@@ -269,9 +279,28 @@ class World {
 
   // world_processes.cpp
   void spawn(HostId id, std::uint64_t life, agent::StartProcess order, std::string files);
+  Process& create_process(HostId id, const agent::StartProcess& order, const std::string& files);
   void check_alone(HostId id, InstanceId instance, std::int64_t pid);
-
   void end_process(HostId id, std::int64_t pid, Duration after, const std::string& how);
+  void remove_process(HostId id, std::int64_t pid, const std::string& how);
+
+  // world_units.cpp
+  Systemd& systemd_of(HostId id);
+  std::int64_t spawn_unit(HostId id, const std::string& unit, const UnitFile& file);
+  void signal_unit_process(HostId id, Process& process, bool is_sigkill);
+  void on_unit_exit(HostId id, const Process& process, const std::string& how);
+  void fence_unit(HostId id, const agent::Guard& guard);
+  static void supersede_unit_guards(Host& host, const agent::Guard& guard);
+  UnitDriver& unit_driver(HostId id);
+  void start_unit(HostId id, const agent::StartProcess& order);
+  void watch_unit(HostId id, const agent::WatchProcess& order);
+  void signal_unit(HostId id, const agent::SignalProcess& order);
+  void send_to_driver(HostId id, std::uint64_t life,
+                      std::function<void(agent::UnitInstances&)> message);
+  void send_to_systemd(HostId id);
+  void run_unit_driver(HostId id);
+  void report_unit_event(HostId id, agent::Event event);
+  void assign_unit(HostId id, const agent::StartProcess& order);
 
   // world_leases.cpp
   void check_sole_holder(HostId id, Process& process, std::uint64_t token);
@@ -327,7 +356,7 @@ class World {
   void act(HostId id, Host& host, agent::WriteFiles& effect);
   void act(HostId id, Host& host, agent::InspectDrains& effect);
   void act(HostId /*id*/, Host& /*host*/, agent::SetCertificates& /*effect*/) {}
-  void act(HostId /*id*/, Host& /*host*/, agent::WatchUnits& /*effect*/) {}
+  void act(HostId id, Host& host, agent::WatchUnits& effect);
   void act(HostId id, Host& host, agent::SignalMainProcess& effect);
   void act(HostId id, Host& host, agent::StoreConfigItems& effect);
   void act(HostId id, Host& host, configuration::SaveProbation& effect);

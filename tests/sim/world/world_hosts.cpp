@@ -76,10 +76,12 @@ agent::Recovered World::recover(const Host& host) const {
   recovered.last_ran = host.last_ran;
   for (const auto& [instance, stored] : host.instances.durable) {
     workloads::StoredInstance found = stored;
-    bool running = host.processes.contains(found.pid);
+    // A unit counts as running until systemd reports otherwise.
+    const bool is_unit = !found.assignment.spec.unit.empty();
+    bool running = is_unit ? found.start_time != 0 : host.processes.contains(found.pid);
     // As the agent does: it may have died between starting a process and saving its id.
     for (const auto& [pid, process] : host.processes) {
-      if (running || process.instance != instance) continue;
+      if (running || is_unit || process.instance != instance) continue;
       if (lease_of(found.assignment.spec) == Duration{0} && process.token != found.assignment.token)
         continue;
       found.assignment.active = false;
@@ -127,7 +129,8 @@ void World::start(const NodeName& name) {
   agent::Recovered recovered = recover(host);
   for (const auto& found : recovered.instances) {  // as resume_guards() does
     const auto guard = host.guards.find(found.stored.assignment.instance);
-    if (!found.running && guard != host.guards.end()) guard->second.processes = false;
+    if (!found.running && guard != host.guards.end() && guard->second.spec.unit.empty())
+      guard->second.processes = false;
   }
   for (auto& [instance, guard] : host.guards) {
     const bool adopted = std::ranges::any_of(recovered.instances, [id = instance](const auto& one) {
@@ -164,6 +167,7 @@ void World::end_agent(HostId id) {
   }
   if (leaderless != measured.end()) host.leaderless = {wall(host), leaderless->second};
   host.node.reset();
+  host.unit_driver.reset();
   ++host.life;
   host.ran += now() - host.started;
   host.frozen = false;
@@ -265,6 +269,7 @@ void World::thaw(const NodeName& name) {
   begin_batch(id);
   begin_save(id);
   wake(id);
+  if (one.unit_driver) at(now(), [this, id] { run_unit_driver(id); });
 }
 
 void World::slow(const NodeName& name, Duration cost) {

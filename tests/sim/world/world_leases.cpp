@@ -46,6 +46,16 @@ void World::clear_volatile_state(Host& host) {
   host.files_seen.clear();
   host.config_items.clear();
   host.addresses.clear();
+  host.systemd.reset();
+  host.unit_owners.clear();
+  // The agent's store forgets the processes of an earlier boot. Only a unit is taken for running
+  // without a look at its process.
+  for (auto& [instance, stored] : host.instances.durable) {
+    if (stored.assignment.spec.unit.empty()) continue;
+    stored.ran_before_reboot = std::exchange(stored.pid, 0) != 0 || stored.ran_before_reboot;
+    stored.start_time = 0;
+    stored.post_start_due = stored.may_be_active = stored.assignment.owes_demote = false;
+  }
 }
 
 void World::act(HostId id, Host& host, agent::Guard& effect) {
@@ -63,6 +73,7 @@ void World::act(HostId id, Host& host, agent::Guard& effect) {
       continue;
     check_sole_holder(id, process, process.acts_with);
   }
+  if (effect.processes && !effect.spec.unit.empty()) supersede_unit_guards(host, effect);
   const auto before = host.guards.find(instance);
   const bool sooner = before == host.guards.end() || effect.until < before->second.until ||
                       before->second.until <= local(host, now());
@@ -93,15 +104,17 @@ void World::run_fencer(HostId id, InstanceId instance, std::uint64_t round) {
       guard.until + (options_.without_margin ? times.lease - times.guard() : Duration{0});
   if (local(host, now()) < due) return again(due);
   host.addresses.erase(instance);
-  const bool pauses = local(host, now()) < due + guard.pause;
+  const bool is_unit = guard.processes && !guard.spec.unit.empty();
+  // A unit whose main process has ended cannot be paused: its next process would not be frozen.
+  const bool pauses =
+      local(host, now()) < due + guard.pause && (!is_unit || host.processes.contains(guard.pid));
   if (!pauses)
     trace_.add(now(), names_[id], "** the second fencer ends instance " + std::to_string(instance));
+  if (is_unit && !pauses) fence_unit(id, guard);
   for (auto& [pid, process] : host.processes) {
     if (process.instance != instance || !guard.processes) continue;
-    if (pauses) {
-      pause(id, process);
-      continue;
-    }
+    if (pauses) pause(id, process);
+    if (pauses || is_unit) continue;
     check_end(id, process, agent::Signal::Kill);
     process.killed = true;
     end_process(id, pid, rng_.below(kEndTakes), "signal 9");

@@ -16,6 +16,7 @@ void World::act(HostId id, Host& host, agent::StartProcess& effect) {
   if (effect.only_downloads)
     return post(id, host.life, options_.exec,
                 agent::ProcessNotStarted{effect.instance, effect.attempt, {}, true});
+  if (!effect.spec.unit.empty()) return start_unit(id, effect);
   // Whether a process has read what changes from now on, nobody can tell.
   std::string files = is_configured(effect.spec) ? files_text(host.files[effect.instance]) : "";
   spawn(id, host.life, std::move(effect), std::move(files));
@@ -48,28 +49,33 @@ void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order, std:
                      agent::ProcessNotStarted{
                          order.instance, order.attempt, {Code::NotFound, "no such file"}});
        }
-       const std::int64_t pid = ++last_pid_;
-       check_alone(id, order.instance, pid);
-       const std::uint64_t token = std::stoull(order.env.at("MUSTER_TOKEN"));
-       Process process{pid, order.instance, token, order.spec.name, now(), order.spec.exclusive};
-       process.leased = lease_of(order.spec) != Duration{0};
-       process.never_ready = is_never_ready && is_never_ready(order.spec);
-       if (listens_after) process.listens_at = now() + listens_after(order.spec);
-       process.stubborn = order.spec.command == std::vector<std::string>{"stubborn"};
-       if (process.exclusive) check_sole_holder(id, process, token);
-       if (is_configured(order.spec)) {
-         process.files = files;
-         configs_.started(id, order.instance, process.files, now());
-       }
-       host.processes[pid] = process;
-       if (const auto end = lasts ? lasts(order.spec) : std::nullopt)
-         end_process(id, pid, options_.exec + end->first, end->second ? "exit 1" : "exit 0");
-       if (crashes_on && crashes_on(names_[id], order.spec))
-         end_process(id, pid, 2 * options_.exec, "exit 127");
+       const std::int64_t pid = create_process(id, order, files).pid;
        post(id, life, options_.exec - options_.exec / 2,
             agent::ProcessStarted{order.instance, order.attempt, pid,
                                   static_cast<std::uint64_t>(pid)});
      });
+}
+
+Process& World::create_process(HostId id, const agent::StartProcess& order,
+                               const std::string& files) {
+  const std::int64_t pid = ++last_pid_;
+  check_alone(id, order.instance, pid);
+  const std::uint64_t token = std::stoull(order.env.at("MUSTER_TOKEN"));
+  Process process{pid, order.instance, token, order.spec.name, now(), order.spec.exclusive};
+  process.leased = lease_of(order.spec) != Duration{0};
+  process.never_ready = is_never_ready && is_never_ready(order.spec);
+  if (listens_after) process.listens_at = now() + listens_after(order.spec);
+  process.stubborn = order.spec.command == std::vector<std::string>{"stubborn"};
+  if (process.exclusive) check_sole_holder(id, process, token);
+  if (is_configured(order.spec)) {
+    process.files = files;
+    configs_.started(id, order.instance, process.files, now());
+  }
+  if (const auto end = lasts ? lasts(order.spec) : std::nullopt)
+    end_process(id, pid, options_.exec + end->first, end->second ? "exit 1" : "exit 0");
+  if (crashes_on && crashes_on(names_[id], order.spec))
+    end_process(id, pid, 2 * options_.exec, "exit 127");
+  return hosts_[id].processes[pid] = process;
 }
 
 void World::check_alone(HostId id, InstanceId instance, std::int64_t pid) {
@@ -83,25 +89,25 @@ void World::check_alone(HostId id, InstanceId instance, std::int64_t pid) {
 }
 
 void World::kill_process(const NodeName& node, std::int64_t pid) {
-  Host& one = host(node);
-  const auto found = one.processes.find(pid);
-  CHECK(found != one.processes.end());
-  const InstanceId instance = found->second.instance;
-  one.processes.erase(found);
-  post(id_of(node), one.life, options_.exec, agent::ProcessExited{instance, pid, true, "signal 9"});
+  CHECK(host(node).processes.contains(pid));
+  remove_process(id_of(node), pid, "signal 9");
 }
 
 void World::end_process(HostId id, std::int64_t pid, Duration after, const std::string& how) {
-  at(now() + after, [this, id, pid, how] {
-    const auto ended = hosts_[id].processes.extract(pid);
-    if (!ended) return;
-    post(id, hosts_[id].life, options_.exec,
-         agent::ProcessExited{ended.mapped().instance, pid, how != "exit 0", how});
-  });
+  at(now() + after, [this, id, pid, how] { remove_process(id, pid, how); });
+}
+
+void World::remove_process(HostId id, std::int64_t pid, const std::string& how) {
+  const auto ended = hosts_[id].processes.extract(pid);
+  if (!ended) return;
+  if (!ended.mapped().unit.empty()) return on_unit_exit(id, ended.mapped(), how);
+  post(id, hosts_[id].life, options_.exec,
+       agent::ProcessExited{ended.mapped().instance, pid, how != "exit 0", how});
 }
 
 void World::act(HostId id, Host& host, agent::SignalProcess& effect) {
-  if (effect.signal == agent::Signal::Kill)
+  const bool is_unit = !effect.spec.unit.empty();
+  if (effect.signal == agent::Signal::Kill && !is_unit)
     post(id, host.life, kEndTakes, agent::ProcessKilled{effect.instance, effect.pid});
   // Who leaves without being heard cannot wait for lists, nor who has lost a lease.
   const bool drains = effect.spec.service && effect.pid != 0 && !host.leaving &&
@@ -109,6 +115,7 @@ void World::act(HostId id, Host& host, agent::SignalProcess& effect) {
   if (const NodeName leader = drains ? coordinator() : ""; !leader.empty()) {
     services_.terminated(id, effect, id_of(leader), hosts_[id_of(leader)].well_since, now());
   }
+  if (is_unit) return signal_unit(id, effect);
   if (const auto found = host.processes.find(effect.pid); found != host.processes.end())
     check_end(id, found->second, effect.signal);
   if (const auto found = host.processes.find(effect.pid); found != host.processes.end()) {
@@ -137,6 +144,7 @@ void World::act(HostId id, Host& host, agent::SignalProcess& effect) {
 }
 
 void World::act(HostId id, Host& host, agent::WatchProcess& effect) {
+  if (!effect.spec.unit.empty()) return watch_unit(id, effect);
   if (host.processes.contains(effect.pid)) return;
   post(id, host.life, options_.exec, agent::ProcessExited{effect.instance, effect.pid, true, ""});
 }

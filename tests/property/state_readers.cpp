@@ -90,8 +90,8 @@ Status StateReaders::check_assignments(const ClusterState& state) {
                             [](const auto& has, const auto& is) { return has.second == is; }))
       return fail(Code::Internal, "the changes of the assignments of " + node + " are incomplete");
     if (changes.empty()) continue;
-    const auto frame = decode_frame(
-        encode(rpc::Frame(rpc::Assignments{1, failover::pack_assignments(items)})));
+    const auto frame =
+        decode_frame(encode(rpc::Frame(rpc::Assignments{1, failover::pack_assignments(items)})));
     if (!frame) return tl::unexpected(frame.error());
     const auto got = failover::unpack_assignments(get<rpc::Assignments>(*frame));
     if (!got) return tl::unexpected(got.error());

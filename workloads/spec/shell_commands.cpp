@@ -63,7 +63,8 @@ std::vector<std::string> simple_commands(std::string_view script) {
       command += ' ';
     } else if (next == '#' && (command.empty() || command.ends_with(' '))) {
       take_until(script, "\n");
-    } else if (is_quote && (next == open_script || (open_script == 0 && command.ends_with(" -c ")))) {
+    } else if (is_quote &&
+               (next == open_script || (open_script == 0 && command.ends_with(" -c ")))) {
       open_script = open_script == 0 ? next : '\0';
       command += ' ';
     } else if (is_quote) {
@@ -74,7 +75,8 @@ std::vector<std::string> simple_commands(std::string_view script) {
       script.remove_prefix(1);
       delimiter = take_delimiter(script);
     } else if (std::string_view("\n;&|").contains(next)) {
-      if (next == '\n' && !delimiter.empty()) skip_here_document(script, std::exchange(delimiter, {}));
+      if (next == '\n' && !delimiter.empty())
+        skip_here_document(script, std::exchange(delimiter, {}));
       commands.emplace_back();
     } else {
       command += next == '\t' ? ' ' : next;

@@ -76,9 +76,7 @@ TEST_F(PrefetchTest, ManyWorkloadsAreTakenInTurnAndDeletedOnesAreForgotten) {
   settle();
   Prefetcher prefetcher;
   prefetcher.follow(state);
-  const auto images = [&] {
-    return prefetcher.of("n1").size() + prefetcher.of("n2").size();
-  };
+  const auto images = [&] { return prefetcher.of("n1").size() + prefetcher.of("n2").size(); };
   for (std::size_t turn = 1; turn <= 3; ++turn) {
     EXPECT_TRUE(prefetcher.has_more());
     EXPECT_EQ(prefetcher.advance(1).size(), 1U);

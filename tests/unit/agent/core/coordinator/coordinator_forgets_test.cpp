@@ -94,8 +94,9 @@ TEST_F(CoordinatorForgets, AnAgentOfAnEarlierReleaseIsRefusedWithTheReleaseToGoT
   const std::vector<rpc::HelloReply> replies = sent<rpc::HelloReply>(3);
   ASSERT_FALSE(replies.empty());
   EXPECT_TRUE(replies.back().refused);
-  EXPECT_EQ(replies.back().why,
-            "it runs muster 0.11.0, which is too old for this cluster: upgrade every node to 0.12 first");
+  EXPECT_EQ(
+      replies.back().why,
+      "it runs muster 0.11.0, which is too old for this cluster: upgrade every node to 0.12 first");
 }
 
 TEST_F(CoordinatorForgets, CommandsAreWrittenInTheVersionThatAllMastersRead) {

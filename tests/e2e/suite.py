@@ -9,8 +9,7 @@ SLOWEST = ("security.test_long_life", "web_ui.test_web_ui", "high_availability.t
            "observability.test_problems", "notifications.test_paging")
 # These have their own commands in ./run.
 HEAVY = ("replication.test_slow_links_large", "notifications.test_paging_all", "observability.test_incidents_all",
-         "service_discovery.test_client_view_all", "service_discovery.test_agent_outage_long",
-         "documentation.test_stack")
+         "service_discovery.test_client_view_all", "service_discovery.test_agent_outage_long")
 # Each test of these has its own cluster and mostly waits, so it runs as if it were a file.
 SPLIT = ("notifications.test_paging", "notifications.test_paging_all", "observability.test_incidents_all")
 ALONE = "health_checks.test_busy"  # occupies all CPUs, so it runs after the others

@@ -61,7 +61,7 @@ mutants() {
 
 # The random modes, each with the number of seeds and the options of `./run sim all`.
 SIM_MODES=("agents 40" "consensus 100" "leases 30 --seconds 60" "operations 480" "healing 93" "alerts 50 --seconds 45"
-  "services 50 --seconds 45" "config 25" "rollouts 25" "everything 25")
+  "services 50 --seconds 45" "config 25" "rollouts 25" "everything 25" "units 30 --seconds 60")
 
 # all_modes FIRST [OPTION...]
 all_modes() {

@@ -133,13 +133,13 @@ Status StateReaders::check_views(const ClusterState& state, WallTime now, Rng& r
   live_.follow(view);
   const agent::Query query;
   // Events are only ever appended, and rendering all of them would take most of the time.
-  static const agent::Query kNewest = agent::Query::parse("limit=3").value();
+  static const agent::Query newest = agent::Query::parse("limit=3").value();
   for (const agent::Route& route : agent::routes()) {
     const auto* reader = std::get_if<agent::FromView>(&route.answer);
     if (reader == nullptr || route.source == agent::Source::Stream) continue;
     const std::string name = name_for(route.path, state, rng);
     const agent::ApiResponse answer =
-        reader->answer({view, name, route.path == "/v1/events" ? kNewest : query});
+        reader->answer({view, name, route.path == "/v1/events" ? newest : query});
     if (answer.status == 500)
       return fail(Code::Internal, std::string(route.path) + ": " + answer.body);
   }

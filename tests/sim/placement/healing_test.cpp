@@ -283,7 +283,7 @@ TEST_F(Heals, AReleaseIsNotRolledBackForAnInstanceThatHasASpare) {
 
 TEST_F(Heals, AllReplicasOnASickNodeGetSpares) {
   std::vector<WorkloadSpec> many;
-  for (int i = 0; i < 20; ++i) many.push_back(service("web" + std::to_string(i), 4));
+  while (many.size() < 20) many.push_back(service("web" + std::to_string(many.size()), 4));
   many.push_back(service("wide", 24));
   form(many);
   unready = {"n4"};
@@ -368,7 +368,7 @@ TEST_F(Heals, AProgramThatNeedsThreeMinutesToStartGetsNoSecondInstance) {
 
 TEST_F(Heals, TheClientsOfAnUnavailableDatabaseAreNotMoved) {
   std::vector<WorkloadSpec> many;
-  for (int i = 0; i < 100; ++i) many.push_back(movable(service("web" + std::to_string(i))));
+  while (many.size() < 100) many.push_back(movable(service("web" + std::to_string(many.size()))));
   for (const auto& specs : {std::vector{service("web", 100)}, many}) {
     for (std::set<NodeName>* fault : {&unready, &crashing}) {
       form(specs);
@@ -434,7 +434,8 @@ TEST_F(Heals, ServicesThatUseEachOtherLeaveASickNode) {
 
 TEST_F(Heals, ASickNodeLosesAllItsWorkAndIsThenChosenLast) {
   std::vector<WorkloadSpec> many;
-  for (int i = 0; i < 20; ++i) many.push_back(movable(on_n4(service("web" + std::to_string(i)))));
+  while (many.size() < 20)
+    many.push_back(movable(on_n4(service("web" + std::to_string(many.size())))));
   form(many);
   unready = {"n4"};
   world->run_for(70s);

@@ -1,5 +1,6 @@
 #include "alerting/config/yaml_alerts.h"
 
+#include <format>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -138,7 +139,7 @@ TEST(YamlAlerts, AliasesAreBounded) {
   for (int i = 1; i < 30; ++i) {
     const std::string own = "a" + std::to_string(i);
     const std::string before = "*a" + std::to_string(i - 1);
-    doubling += own + ": &" + own + " [" + before + ", " + before + "]\n";
+    doubling += std::format("{0}: &{0} [{1}, {1}]\n", own, before);
   }
   EXPECT_NE(error_in(doubling).find("more than 65536 values"), std::string::npos);
   EXPECT_NE(error_in("a: &a [*a]").find("a complete value"), std::string::npos);

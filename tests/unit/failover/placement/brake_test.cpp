@@ -173,7 +173,7 @@ struct FlapTest : PlanTest {
     nodes(3);
     context.brakes.flaps = 2;
   }
-  void fail_and_return(const NodeName name) {
+  void fail_and_return(const NodeName& name) {
     wall += 1s;
     fails(name);
     finish();

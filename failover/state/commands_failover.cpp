@@ -134,8 +134,7 @@ void waive_releases(ClusterState& state, const std::string& workload,
 
 void add_setback(const Applying& applying, Setbacks& setbacks, Setback setback) {
   setback.at = applying.at();
-  setbacks.push_back(applying.events().is_typed() ? std::move(setback)
-                                                  : Setback{applying.at(), setback.what});
+  setbacks.push_back(applying.events().is_typed() ? setback : Setback{applying.at(), setback.what});
   if (setbacks.size() > kSetbacksMax) setbacks.erase(0);
 }
 

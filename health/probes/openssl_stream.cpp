@@ -39,7 +39,7 @@ void parse_extensions(const SSL_CTX* context) {
 }
 
 Result<Context> make_context(const std::string& ca_file) {
-  const Context context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+  Context context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
   if (!context) return fail(Code::Exhausted, "cannot set up TLS: " + openssl_reason("no memory"));
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
   SSL_CTX_set_options(context.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);

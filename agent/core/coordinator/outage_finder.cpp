@@ -354,7 +354,7 @@ std::vector<CommandBody> OutageFinder::take_changes(const ClusterState& applied,
     const auto record = next.workloads.find(entry.key());
     if (record == next.workloads.end()) continue;
     read += kCostOfWorkload + placements_of(next, entry.key()).size();
-    const std::vector<Outage> found =
+    std::vector<Outage> found =
         outages_of(next, record->second, std::move(entry.mapped()), clients, evidence);
     const auto known = next.outages.find(entry.key());
     const OutageLog before = known != next.outages.end() ? known->second : OutageLog{};

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <format>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -41,7 +43,7 @@ std::string escape_in_script(const workloads::ProcessStart& start) {
       return "";
     const std::string found =
         workloads::escaping_start_in_script(has_shell ? "#!/bin/sh\n" + text : text);
-    return found.empty() ? "" : name + " calls " + found;
+    return found.empty() ? "" : std::format("{} calls {}", name, found);
   }
   return "";
 }

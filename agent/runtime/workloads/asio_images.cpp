@@ -57,7 +57,8 @@ void AsioImages::inspect(const std::string& name, Found then) {
 
 void AsioImages::search(const Wanted& wanted, std::vector<std::string> references,
                         const std::string& secret, const DownloadSecrets& secrets, Found then) {
-  const auto [at, is_new] = searches_.try_emplace(wanted, std::move(references), std::string());
+  const auto [at, is_new] =
+      searches_.try_emplace(wanted, Search{std::move(references), std::string()});
   if (!secret.empty()) at->second.login = workloads::registry_login(wanted.image, secret, secrets);
   at->second.waiting.push_back(std::move(then));
   if (is_new) look(wanted);

@@ -41,8 +41,9 @@ std::optional<CommandBody> SecretUpkeep::next_upkeep(const ClusterState& state,
   if (vault_.keys.empty()) return std::nullopt;
   const std::string& first = vault_.keys.front();
   for (const auto& [name, address] : electorate.masters()) {
-    const auto& keys = state.nodes.at(name).info.secret_keys;
-    if (std::find(keys.begin(), keys.end(), first) == keys.end()) return std::nullopt;
+    const auto node = state.nodes.find(name);  // it may not have registered yet
+    if (node == state.nodes.end() || !std::ranges::contains(node->second.info.secret_keys, first))
+      return std::nullopt;
   }
   const auto reencrypt = [&](const std::string& of, const Result<Blob>& clear) {
     return clear.and_then([&](const Blob& bytes) { return vault_.encrypt(of, bytes); });

@@ -67,9 +67,9 @@ class DnsNames(SecuredCase):
 
     @classmethod
     def muster(cls, *arguments, status=0):
-        if arguments[0] in ("init", "join"):
+        if arguments[0] in ("init", "join") and "--dns-name" not in arguments:
             name = arguments[arguments.index("--name") + 1]
-            arguments += ("--dns-name", f"{name}.Example.org", "--dns-name", "muster.example.org")
+            arguments += ("--dns-name", f"{name}.Example.org", "--dns-name", f"muster.{name}.example.org")
         return super().muster(*arguments, status=status)
 
     def serial(self, node, host):
@@ -83,8 +83,14 @@ class DnsNames(SecuredCase):
         self.start("n2")
         self.serial("n1", "n1.example.org")
         first = self.wait(lambda: self.serial("n2", "n2.example.org"), "n2 to serve")
-        self.wait(lambda: self.serial("n2", "muster.example.org") != first, "a renewal", 30)
+        self.wait(lambda: self.serial("n2", "muster.n2.example.org") != first, "a renewal", 30)
         self.assertRaises(ssl.SSLCertVerificationError, self.serial, "n2", "n1.example.org")
+
+    def test_a_worker_does_not_get_a_name_of_the_first_master(self):
+        with self.assertRaisesRegex(harness.Failure, "the name n1.example.org belongs to another node"):
+            self.muster("join", "--join-token-file", self.token("agent"), "--name", "n3", "--dns-name",
+                        "n1.example.org", "--advertise", self.address("n3"), "--data-dir", self.directory / "n3",
+                        "-c", self.directory / "n3.yaml", self.address("n1"))
 
 
 if __name__ == "__main__":

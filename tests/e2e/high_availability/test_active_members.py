@@ -135,7 +135,7 @@ class Holders(unittest.TestCase):
 
     def test_a_program_that_cannot_be_paused_gets_sigterm(self):
         (self.here / "ssh").write_text("#!/bin/sh\ntrap 'echo TERM >said; exit' TERM\nwhile :; do sleep 0.02; done\n")
-        (self.here / "start").write_text("#!/bin/sh\nexec ./ssh\n")
+        (self.here / "start").write_text("#!/bin/sh\ntool=./ssh\nexec $tool\n")
         for script in ("ssh", "start"):
             (self.here / script).chmod(0o755)
         file = self.here / "db.yaml"

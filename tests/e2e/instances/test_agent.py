@@ -128,8 +128,11 @@ class WorkloadFailure(ClusterCase):
         return found
 
     def test_a_failing_liveness_probe_restarts_with_growing_back_off(self):
-        self.run_web(replicas=1, restart={"policy": "always", "initialDelay": "300ms",
-                                          "maxDelay": "10s"})
+        # With an initial delay, a failure also counts if it precedes the probe's first pass.
+        liveness = {"httpGet": {"path": "/healthz"}, "initialDelaySeconds": 0.1, "periodSeconds": harness.SCALE / 5,
+                    "failureThreshold": 2}
+        self.run_web(replicas=1, liveness=liveness,
+                     restart={"policy": "always", "initialDelay": "300ms", "maxDelay": "10s"})
         process = self.cluster.processes("web")[0]
         since = self.cluster.last_event()
         for _ in range(3):

@@ -3,6 +3,7 @@
 #include <array>
 #include <map>
 #include <mutex>
+#include <optional>
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -38,18 +39,20 @@ void parse_extensions(const SSL_CTX* context) {
   ERR_clear_error();
 }
 
-Result<Context> make_context(const std::string& ca_file) {
+// Without `ca_file`, the context trusts no CA.
+Result<Context> make_context(const std::optional<std::string>& ca_file) {
   Context context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
   if (!context) return fail(Code::Exhausted, "cannot set up TLS: " + openssl_reason("no memory"));
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
   SSL_CTX_set_options(context.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);
   // As in libcurl, a trusted certificate need not be a root.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
-  const std::string file = ca_file_or_default(ca_file);
+  if (!ca_file) return context;
+  const std::string file = ca_file_or_default(*ca_file);
   const int loaded = file.empty() ? SSL_CTX_set_default_verify_paths(context.get())
                                   : SSL_CTX_load_verify_file(context.get(), file.c_str());
   if (loaded != 1) {
-    return fail(Code::InvalidArgument, "cannot read the CA file " + ca_file + ": " +
+    return fail(Code::InvalidArgument, "cannot read the CA file " + *ca_file + ": " +
                                            openssl_reason("it has no certificate"));
   }
   parse_extensions(context.get());
@@ -218,7 +221,8 @@ class TlsStream : public ByteStream {
 Result<TlsConnection> start_tls(int socket, const ProbeOrder& order,
                                 const ProbeDeadline& deadline) {
   const ProbeOptions& options = options_of(order.probe);
-  const Result<Context> context = context_for(options.ca_file);
+  const bool needs_cas = verifies_certificate(order) || !options.ca_file.empty();
+  const Result<Context> context = needs_cas ? context_for(options.ca_file) : make_context({});
   if (!context) return tl::unexpected(context.error());
   auto stream = std::make_unique<TlsStream>(context->get(), socket, deadline);
   if (!options.client_certificate.empty()) {

@@ -347,14 +347,14 @@ class EveryKey(Checking, unittest.TestCase):
         everything = self.cluster.nodes["n1"].log.read_text() + json.dumps(
             [self.scrape("n1"), self.cluster.events(), *map(self.check, self.checks())])
         self.assertNotIn("s3cret", everything)
-        self.secret("proxy", "\n")
-        self.wait_state("c4", "unknown", "proxy")
         strict = self.enterContext(Receiver(tls=serving(*(self.targets.directory / name for name in (
             "good.pem", "good.key", "self-signed.pem")))))
         self.apply_checks({"refused": {"tls": {"host": "127.0.0.1", "port": strict.server.server_port,
                                                "verifyCertificate": False, "clientCertificate": {"secret": "client"}}}},
                           **ONCE)
         self.wait_state("refused", "failing", "unknown ca")
+        self.secret("proxy", "\n")  # a new secret replaces every instance, so these come last
+        self.wait_state("c4", "unknown", "proxy")
         self.secret("bearer", "Bearer old")
         self.wait_state("c2", "failing", "status 401")
 

@@ -17,6 +17,7 @@
 #include "base/ids.h"
 #include "base/model/access.h"
 #include "base/model/alert_record.h"
+#include "base/model/cause.h"
 #include "base/model/check.h"
 #include "base/model/config_set.h"
 #include "base/model/event.h"
@@ -201,6 +202,15 @@ enum class Standing {
 };
 [[nodiscard]] std::string_view to_text(Standing standing);  // "standby", "promoting", ...
 
+// Whether an instance is paused or killed when its lease runs out. The coordinator switches that
+// off while no other node could take the instance over. The switches are counted, so that a report
+// shows which of them the agent has followed.
+struct Fencing {
+  std::uint32_t switches = 0;
+  [[nodiscard]] bool is_off() const { return switches % 2 == 1; }
+  bool operator==(const Fencing&) const = default;
+};
+
 struct InstanceStatus {
   InstanceId instance = 0;
   Phase phase = Phase::Pending;
@@ -239,11 +249,12 @@ struct InstanceStatus {
   // These two: since 0.12.
   bool owes_release = false;  // demote or onRelease has yet to undo what promote or onAcquire did
   std::string release_failure{};  // of the last of those, until the instance is active again
-  // These four: since 0.13.
+  // These five: since 0.13.
   bool asks_to_begin = false;         // only its StartPermit is missing, or was
   WallTime killed_at{};               // it was last killed because its time to stop was over
   Duration killed_after{0};           // that time
   BoxedOptional<ImageBuild> image{};  // that its container runs
+  Fencing fencing{};                  // that its agent follows
   bool operator==(const InstanceStatus&) const = default;
 };
 
@@ -325,11 +336,13 @@ struct Placement {
   std::uint32_t start_ms = 0;  // of its recent starts, the longest InstanceStatus::start_ms
   NodeName drained_from{};     // of an exclusive one: the draining node that it may go back to
   bool hands_over = false;     // it gives up its lease in a planned move; since 0.12
-  // These two: since 0.13.
+  // These four: since 0.13.
   StartPermit permit = StartPermit::NotNeeded;
   // Nobody waits for the release that it owes: another instance has been the holder since, or an
   // operator has acknowledged the failure.
   bool is_release_waived = false;
+  Cause cause = Cause::Unknown;  // with Wanted::Stop
+  Fencing fencing{};
   // Restarts here, and moves: each was after one restart or more.
   [[nodiscard]] std::uint32_t setbacks() const {
     return status.restarts + static_cast<std::uint32_t>(given_up_on.size());
@@ -476,6 +489,7 @@ struct ClusterState {
   // snapshot. Only the coordinator reads them. Since 0.12.
   InstanceId unrecorded_from = 0;
   InstanceId unrecorded_below = 0;
+  CowMap<std::string, DeletedData> deleted_data;  // by workload; since 0.13
   InstanceIndex instance_index;
   WorkloadIndex workload_index;
   DecisionBytes decision_bytes;

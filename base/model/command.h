@@ -71,6 +71,7 @@ struct PlaceInstance {  // of an exclusive workload, it has every other copy sto
   // Not 0: this instance runs there already, with a lease of this length. Since 0.12.
   InstanceId adopted = 0;
   Duration lease{0};
+  Cause cause = Cause::Unknown;  // of the instances that an exclusive one stops; since 0.13
   bool operator==(const PlaceInstance&) const = default;
 };
 struct KeepSecond {  // ends a SecondTry; one whose second instance is stopped has failed
@@ -83,7 +84,8 @@ struct KeepSecond {  // ends a SecondTry; one whose second instance is stopped h
 struct StopInstance {
   static constexpr CommandKind kKind{.field = 6, .name = "stop-instance"};
   InstanceId instance = 0;
-  std::string reason;
+  std::string reason;            // for people; no code reads it
+  Cause cause = Cause::Unknown;  // since 0.13
   bool operator==(const StopInstance&) const = default;
 };
 struct ForgetInstance {  // it is known to run nowhere
@@ -355,6 +357,12 @@ struct SetPromisers {  // Placement::promisers; Conflict unless the instance sti
   BoxedOptional<Promisers> promisers{};
   bool operator==(const SetPromisers&) const = default;
 };
+struct SetFencing {  // Placement::fencing
+  static constexpr CommandKind kKind{.field = 105, .name = "set-fencing", .since = kRelease0_13};
+  InstanceId instance = 0;
+  bool is_off = false;
+  bool operator==(const SetFencing&) const = default;
+};
 struct MaintainNode {  // NodeRecord::maintenance
   static constexpr CommandKind kKind{.field = 49, .name = "maintain-node", .role = Role::Operator};
   NodeName node;
@@ -419,7 +427,7 @@ using CommandBody =
             Rebalance, StepRebalance, KeepMasters, RegisterService, DeregisterService,
             SetConditions, PutCheck, DeleteCheck, PingCheck, ChangeChecks, ChangeKey, CreateSession,
             RenewSession, DestroySession, ExpireSessions, ResizeDecisionLog, SetPromisers,
-            KeepSecond, RecordOutages, ApplyManifest, KeyTransaction, MoveSilence>;
+            KeepSecond, RecordOutages, ApplyManifest, KeyTransaction, MoveSilence, SetFencing>;
 extern template struct VariantOperations<CommandBody>;
 
 template <class... Bodies>

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/model/instance_index.h"
+#include "base/model/policy.h"
 
 namespace muster {
 namespace {
@@ -92,17 +93,10 @@ std::string why_avoided(const NodeRecord& node, const Brakes& brakes, WallTime n
   return "it fails often: " + std::to_string(node.setbacks.size()) + " failures are on record";
 }
 
-bool stays_by_default(const WorkloadRecord& record, const Placement& placement) {
-  return placement.was_ready && record.replicas() == 1 && !record.spec.on_every_node &&
-         record.spec.restart.elsewhere != true;
-}
-
 Duration first_start_allowance(const WorkloadSpec& spec) {
   if (spec.startup || !spec.liveness || spec.liveness->initial_delay != Duration{0}) return {};
   return std::chrono::minutes(5);
 }
-
-namespace {
 
 bool has_image_volumes(const WorkloadRecord& record) {
   return std::ranges::any_of(record.image_builds, [&](const RevisionBuild& one) {
@@ -112,16 +106,19 @@ bool has_image_volumes(const WorkloadRecord& record) {
   });
 }
 
-}  // namespace
-
-bool keeps_data(const WorkloadRecord& record) {
+bool has_homes(const WorkloadRecord& record) {
   return keeps_data(record.spec) || has_image_volumes(record);
 }
 
-// An image's volumes are never on shared storage, whatever `update.makeRoom` says.
 bool is_replaced_at_home(const WorkloadRecord& record) {
-  return is_replaced_at_home(record.spec) ||
-         (record.roll.open() && has_image_volumes(record) && !record.spec.on_every_node);
+  const WorkloadSpec& spec = record.spec;
+  return !spec.job && !spec.on_every_node &&
+         (keeps_data(spec) || (record.roll.open() && has_image_volumes(record)));
+}
+
+bool forbids_old_code(const WorkloadRecord& record) {
+  return record.roll.open() && !record.roll.has_run_as.empty() && keeps_data(record.spec) &&
+         !record.spec.group && action_for(record.spec, Cause::RevisionFailed) == Action::Wait;
 }
 
 ImageBuilds image_builds_of(const WorkloadRecord& record, std::uint64_t revision) {
@@ -130,6 +127,18 @@ ImageBuilds image_builds_of(const WorkloadRecord& record, std::uint64_t revision
     if (one.revision == revision) builds.push_back(one.build);
   }
   return builds;
+}
+
+bool may_run_unfenced(const Placement& placement) {
+  const InstanceStatus& status = placement.status;
+  return (placement.fencing.is_off() || status.fencing != placement.fencing) &&
+         status.phase != Phase::Stopped && status.phase != Phase::Done;
+}
+
+std::string unfenced_holder_text(const Placement& placement) {
+  return "instance " + std::to_string(placement.instance) +
+         " may still run without a lease: " + placement.node +
+         " must confirm its end, or be removed by `muster node forget " + placement.node + "`";
 }
 
 bool holds_successor_back(const ClusterState& state, const Placement& placement) {

@@ -41,23 +41,28 @@ namespace muster {
 [[nodiscard]] std::string why_avoided(const NodeRecord& node, const Brakes& brakes, WallTime now);
 inline constexpr std::size_t kLostWorkUntilAvoided = 2;
 
-// Whether it is the only instance, has been ready on its node, and `restart.elsewhere` is not true.
-// It may have data there that the spec does not declare, so no fault of its own moves it.
-[[nodiscard]] bool stays_by_default(const WorkloadRecord& record, const Placement& placement);
-// What an operator can do about an instance that muster leaves alone although it is not ready.
-inline constexpr const char* kUnreadyRemedy =
-    "a `liveness` probe restarts a program that hangs, and `restart.elsewhere: true` lets one move "
-    "that keeps nothing on its node";
+[[nodiscard]] inline bool has_served(const Placement& placement) {
+  return placement.was_ready || placement.status.phase == Phase::Ready;
+}
 
 // How long a process may take until it first passes its liveness probe. 0 if the workload says how
 // long a start takes, with a startup probe or an initial delay.
 [[nodiscard]] Duration first_start_allowance(const WorkloadSpec& spec);
 
-// Like the functions for its spec, but an image's VOLUME counts too. It ties an instance to its
-// node only in a rollout.
-[[nodiscard]] bool keeps_data(const WorkloadRecord& record);
+// Whether the nodes of its instances are remembered: for keeps_data(), or for an image's VOLUME.
+[[nodiscard]] bool has_homes(const WorkloadRecord& record);
+[[nodiscard]] bool has_image_volumes(const WorkloadRecord& record);
+// Whether an instance ends before its successor starts on the same node. An image's VOLUME asks for
+// that only in a rollout.
 [[nodiscard]] bool is_replaced_at_home(const WorkloadRecord& record);
+// Whether the stable revision must not start where the open rollout has run.
+[[nodiscard]] bool forbids_old_code(const WorkloadRecord& record);
 [[nodiscard]] ImageBuilds image_builds_of(const WorkloadRecord& record, std::uint64_t revision);
+
+// Whether the instance may go on without a renewal of its lease, as far as the masters know.
+[[nodiscard]] bool may_run_unfenced(const Placement& placement);
+// Says that a successor waits for such an instance, and names the two ways on.
+[[nodiscard]] std::string unfenced_holder_text(const Placement& placement);
 
 // Whether no instance on another node may get the lease before this one's release has succeeded.
 [[nodiscard]] bool holds_successor_back(const ClusterState& state, const Placement& placement);

@@ -141,6 +141,14 @@ struct IndexHome {
   std::uint32_t index = 0;
   bool operator==(const IndexHome&) const = default;
 };
+// Where a deleted workload with `data: local` has left its data.
+struct DeletedData {
+  std::vector<IndexHome> homes{};      // as WorkloadRecord::homes
+  std::vector<std::string> volumes{};  // see volume_sources()
+  std::uint64_t index = 0;             // of the command that deleted it
+  bool operator==(const DeletedData&) const = default;
+};
+inline constexpr std::size_t kDeletedDataMax = 1000;  // per cluster; the newest are kept
 // A node that has left is expected back for this long, as after a reboot.
 inline constexpr std::chrono::minutes kLeftFor{10};
 inline constexpr std::size_t kIndexHomesMax = 2048;  // per workload; the newest are kept

@@ -25,6 +25,11 @@ enum class Pause {
   Failed
 };
 
+struct UsedIndex {
+  std::uint32_t index = 0;
+  auto operator<=>(const UsedIndex&) const = default;
+};
+
 // The progress of the rollout of a workload's newest revision.
 struct WorkloadRollout {
   // None if there were no instances to replace. Otherwise Canary, All or Done.
@@ -41,6 +46,9 @@ struct WorkloadRollout {
   std::string by{};
   std::string comment{};
   bool awaits_promotion = false;  // the canaries were healthy, and an operator must promote
+  // For `data: local`: the instance indexes whose data a revision after `stable` may have changed,
+  // ascending. Since 0.13.
+  std::vector<UsedIndex> has_run_as{};
 
   [[nodiscard]] bool open() const { return stage == Stage::Canary || stage == Stage::All; }
   // Whether the new revision may have all instances: no canary stage or pause holds it back.

@@ -85,7 +85,8 @@ enum class RolloutStep {
   Fail,      // rolls back or pauses, as UpdateSpec::on_failure specifies
   LackData,  // sets Pause::NoData
   PassOver,  // sets WorkloadRollout::refused_on
-  Extend     // restarts the deadline during a planned wait; since 0.12
+  Extend,    // restarts the deadline during a planned wait; since 0.12
+  Halt       // like Fail, but never rolls back; since 0.13
 };
 struct StepRollout {
   static constexpr CommandKind kKind{.field = 69, .name = "step-rollout"};

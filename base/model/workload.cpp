@@ -65,12 +65,20 @@ bool has_data_volume(const WorkloadSpec& spec) {
   return !spec.host_volumes.empty() || std::ranges::any_of(spec.volumes, is_written);
 }
 
-bool keeps_data(const WorkloadSpec& spec) {
-  return has_data_volume(spec) || !spec.unit.empty() || spec.group;
+std::string_view to_text(DataKind kind) {
+  return kind == DataKind::None ? "none" : kind == DataKind::Local ? "local" : "shared";
 }
 
-bool is_replaced_at_home(const WorkloadSpec& spec) {
-  return keeps_data(spec) && update_of(spec).make_room && !spec.job && !spec.on_every_node;
+DataKind data_of(const WorkloadSpec& spec) {
+  if (spec.data) return *spec.data;
+  if (has_data_volume(spec) || spec.group) return DataKind::Local;
+  const bool asks_for_failover =
+      spec.exclusive || spec.floating_address || spec.restart.elsewhere == true;
+  if (asks_for_failover || spec.job) return DataKind::None;
+  if (!spec.unit.empty()) return DataKind::Local;
+  const bool runs_program = !spec.command.empty() || !spec.image.empty();
+  const bool is_single = !spec.on_every_node && (spec.scale ? spec.scale->max : spec.replicas) <= 1;
+  return runs_program && is_single ? DataKind::Local : DataKind::None;
 }
 
 bool uses_index(const WorkloadSpec& spec) {
@@ -118,6 +126,7 @@ WorkloadSpec as_it_runs(WorkloadSpec spec) {
   spec.tolerations.clear();
   spec.restart.immediate = Switch::Default;
   spec.restart.elsewhere.reset();
+  spec.data.reset();
   // Earlier versions stored these two as unset, and the same file must restart nothing.
   if (spec.stop_grace == kFormerStopGrace) spec.stop_grace.reset();
   if (spec.await_release == false) spec.await_release.reset();

@@ -149,6 +149,10 @@ enum class WithoutQuorum {
 };
 [[nodiscard]] std::string_view to_text(WithoutQuorum rule);  // "stay", "release", "takeover"
 
+// What a workload keeps on its nodes: the key `data`.
+enum class DataKind { None, Local, Shared };
+[[nodiscard]] std::string_view to_text(DataKind kind);  // "none", "local", "shared"
+
 // The driver of a workload that stands for a program which something else runs. It is only probed.
 inline constexpr std::string_view kNoDriver = "none";
 
@@ -225,6 +229,7 @@ struct WorkloadSpec {
   std::string public_name{};  // on the status page; empty: it is not shown. Since 0.11
   // As awaits_release(); since 0.12. Versions before 0.13 store false as unset.
   std::optional<bool> await_release{};
+  std::optional<DataKind> data{};  // as data_of(); since 0.13
   bool operator==(const WorkloadSpec&) const = default;
 };
 
@@ -339,12 +344,13 @@ inline constexpr std::uint16_t kAutoPortLast = 31999;
 // `port` is one of its ports that are not auto.
 [[nodiscard]] bool has_fixed_port(const WorkloadSpec& spec, std::uint16_t port);
 
-// An instance that has been ready may have left data on its node.
-[[nodiscard]] bool keeps_data(const WorkloadSpec& spec);
 [[nodiscard]] bool has_data_volume(const WorkloadSpec& spec);  // a host volume or a writable one
-// Whether an instance ends before its successor starts on the same node, because of its data.
-// `update.makeRoom: false` declares that the data is on shared storage.
-[[nodiscard]] bool is_replaced_at_home(const WorkloadSpec& spec);
+// The key `data`, or its default for this spec.
+[[nodiscard]] DataKind data_of(const WorkloadSpec& spec);
+// Whether an instance that has been ready may have left data that only its node has.
+[[nodiscard]] inline bool keeps_data(const WorkloadSpec& spec) {
+  return data_of(spec) == DataKind::Local;
+}
 // Its program relies on MUSTER_INDEX, so the indexes are kept without gaps.
 [[nodiscard]] bool uses_index(const WorkloadSpec& spec);
 

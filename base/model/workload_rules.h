@@ -85,7 +85,8 @@ struct UpdateSpec {
   std::optional<Portion> max_unavailable{};  // nullopt: 0, or 10% for a workload on every node
   Duration min_ready = std::chrono::seconds(10);
   Duration deadline = std::chrono::minutes(10);
-  OnFailure on_failure = OnFailure::Revert;
+  // Unset: as the policy table says. Versions before 0.13 store Revert as unset.
+  std::optional<OnFailure> on_failure{};
   std::vector<Gate> gates{};
   bool make_room = true;
   // By how much the new revision's share of failed requests may exceed the old one's; since 0.11.

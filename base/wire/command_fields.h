@@ -84,7 +84,8 @@ MESSAGE(PlaceInstance,
         field(11, "is_second", &T::is_second),
         field(12, "proven", &T::proven),
         field(13, "adopted", &T::adopted),
-        field(14, "lease_ns", &T::lease));
+        field(14, "lease_ns", &T::lease),
+        field(15, "cause", &T::cause, ZeroBased{}));
 MESSAGE(KeepSecond,
         "keep_second",
         field(1, "instance", &T::instance),
@@ -93,11 +94,16 @@ MESSAGE(KeepSecond,
 MESSAGE(StopInstance,
         "stop_instance",
         field(1, "instance", &T::instance),
-        field(2, "reason", &T::reason, Text{kTextBytesMax}));
+        field(2, "reason", &T::reason, Text{kTextBytesMax}),
+        field(3, "cause", &T::cause, ZeroBased{}));
 MESSAGE(ForgetInstance,
         "forget_instance",
         field(1, "instance", &T::instance),
         field(2, "reason", &T::reason, Text{kTextBytesMax}));
+MESSAGE(SetFencing,
+        "set_fencing",
+        field(1, "instance", &T::instance),
+        field(2, "is_off", &T::is_off));
 MESSAGE(SetPromisers,
         "set_promisers",
         field(1, "instance", &T::instance),

@@ -178,7 +178,8 @@ MESSAGE(rpc::Assignment,
         field(24, "is_release_waived", &T::is_release_waived),
         list(25, "image_builds", &T::image_builds, kImageBuildsMax),
         field(26, "owes_demote", &T::owes_demote),
-        field(27, "broken_starts", &T::broken_starts));
+        field(27, "broken_starts", &T::broken_starts),
+        field(28, "fencing", &T::fencing, Optional{}));
 
 // An assignment as an agent stores it. The format version is passed in place of a key (kKey).
 struct StoredAssignment {};

@@ -14,13 +14,14 @@ ENUMERATORS(RolloutHealth, None, Healthy, Lapsed);
 ENUMERATORS(RevisionOutcome, Done, Superseded, Reverted);
 ENUMERATORS(RunState, Running, Succeeded, Failed, Replaced, Missed);
 ENUMERATORS(TaintEffect, NoSchedule, NoExecute);
-ENUMERATORS(RolloutStep, Await, Promote, Finish, Fail, LackData, PassOver, Extend);
+ENUMERATORS(RolloutStep, Await, Promote, Finish, Fail, LackData, PassOver, Extend, Halt);
 ENUMERATORS(RolloutOrder, Pause, Resume, Promote, Revert);
 ENUMERATORS(TaskEnd, Succeeded, Failed, Lost, Skipped, Abandoned, Moved);
 ENUMERATORS(JobOrder, Start, Suspend, Resume);
 
 // --- state ---
 
+MESSAGE(UsedIndex, "used_index", field(1, "index", &T::index));
 MESSAGE(WorkloadRollout,
         "roll",
         field(1, "stage", &T::stage, ZeroBased{}),
@@ -32,7 +33,8 @@ MESSAGE(WorkloadRollout,
         field(7, "why", &T::why, Text{kTextBytesMax}),
         field(8, "by", &T::by, Text{kLabelBytesMax}),
         field(9, "comment", &T::comment, Text{kLabelBytesMax}),
-        field(10, "awaits", &T::awaits_promotion));
+        field(10, "awaits", &T::awaits_promotion),
+        list(11, "has_run_as", &T::has_run_as, kInstancesMax));
 MESSAGE(Revision,
         "revision",
         field(1, "number", &T::number),

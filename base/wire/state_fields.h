@@ -178,6 +178,34 @@ MESSAGE(WorkloadRecord,
         field(19, "failed_release", &T::failed_release),
         list(20, "image_builds", &T::image_builds, kTextsMax));
 
+MESSAGE(DeletedData,
+        "deleted_data",
+        field(1, "key", kKey, Name{}),
+        list(2, "homes", &T::homes, 16 * kIndexHomesMax),
+        list(3, "volumes", &T::volumes, kTextsMax, Text{kTextBytesMax}),
+        field(4, "index", &T::index));
+
+ENUMERATORS(Cause,
+            Unknown,
+            Unready,
+            CrashLoop,
+            StartFailed,
+            GivenUp,
+            NodeUnfit,
+            NodeLost,
+            NodeLeaving,
+            Drained,
+            RuledOut,
+            NodeRemoved,
+            Preempted,
+            Rebalanced,
+            NewRevision,
+            RevisionFailed,
+            Surplus,
+            Deleted,
+            RunEnded);
+MESSAGE(Fencing, "fencing", field(1, "switches", &T::switches));
+
 MESSAGE(InstanceStatus,
         "instance_status",
         field(1, "instance", &T::instance),
@@ -210,7 +238,8 @@ MESSAGE(InstanceStatus,
         field(28, "asks_to_begin", &T::asks_to_begin),
         field(29, "killed_at_ms", &T::killed_at),
         field(30, "killed_after_ns", &T::killed_after),
-        field(31, "image", &T::image));
+        field(31, "image", &T::image),
+        field(32, "fencing", &T::fencing, Optional{}));
 
 ENUMERATORS(Promiser::State, Added, Asked, Leaving, Withheld);
 MESSAGE(Promiser,
@@ -267,7 +296,9 @@ MESSAGE(Placement,
         field(38, "drained_from", &T::drained_from, NameOrNone{}),
         field(39, "hands_over", &T::hands_over),
         field(40, "permit", &T::permit, ZeroBased{}),
-        field(41, "is_release_waived", &T::is_release_waived));
+        field(41, "is_release_waived", &T::is_release_waived),
+        field(42, "cause", &T::cause, ZeroBased{}),
+        field(43, "fencing", &T::fencing, Optional{}));
 
 struct Unplaceable {};
 MESSAGE(Unplaceable,
@@ -475,6 +506,7 @@ MESSAGE(ClusterState,
         entries(63, "outages", &T::outages, kAnyCount),
         field(64, "unrecorded_from", &T::unrecorded_from),
         field(65, "unrecorded_below", &T::unrecorded_below),
+        entries(66, "deleted_data", &T::deleted_data, kDecodedRecordsMax),
         keys_and_values(27, "kv", &T::kv, kDecodedKeysMax, &T::kv_bytes),
         no_field(&T::kv_bytes),
         no_field(&T::held_keys),

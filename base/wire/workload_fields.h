@@ -20,6 +20,7 @@ ENUMERATORS(RestartWhen, Always, OnFailure, Never);
 ENUMERATORS(OnReturn, KeepReplacement, KeepOriginal, BestScore, LongestRunning);
 ENUMERATORS(WithoutQuorum, Stay, Release, Takeover);
 ENUMERATORS(Strategy, Spread, Binpack);
+ENUMERATORS(DataKind, None, Local, Shared);
 ENUMERATORS(Balance, RoundRobin, LeastConnections, IpHash);
 ENUMERATORS(HttpVersion, Http1, Http2);
 ENUMERATORS(RouteProtocol, OfService, Http1, Http2);
@@ -313,7 +314,8 @@ MESSAGE(WorkloadSpec,
         field(61, "kill_mode", &T::kill_mode, ZeroBased{}),
         pairs(62, "template_env", &T::template_env),
         field(63, "public_name", &T::public_name, Text{kLabelBytesMax}),
-        field(64, "await_release", &T::await_release));
+        field(64, "await_release", &T::await_release),
+        field(65, "data", &T::data));
 
 MESSAGE(ImageBuild,
         "image_build",

@@ -110,7 +110,7 @@ void workload_keys(Spec& spec, Keys& keys) {
          host_volumes, after, service, auto_port, external, uses, files, secret_env, on_file_change,
          update, scale, job, tolerations, max_pause, never_pauses, more_addresses, without_quorum,
          on_acquire, on_release, artifacts, image_pull_secret, named_ports, validate_files,
-         stop_signal, kill_mode, template_env, public_name, await_release] = spec;
+         stop_signal, kill_mode, template_env, public_name, await_release, data] = spec;
   keys.name("name", name);
   keys.replica_count(replicas, on_every_node);
   keys.text("driver", driver);
@@ -160,6 +160,7 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.optional_constraints("affinity", affinity);
   keys.texts("antiAffinity", anti_affinity);
   keys.texts("hostVolumes", host_volumes);
+  keys.choice("data", data, DataKind::Shared);
   keys.texts("after", after);
   keys.part("service", service, [](auto& part, auto& in) { service_keys(part, in); });
   keys.addresses("external", external);

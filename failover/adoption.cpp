@@ -56,6 +56,19 @@ bool is_outdated(const ClusterState& state, const Placement& old, const rpc::Reg
          status.phase == Phase::Ready;
 }
 
+PlaceInstance adopt(const rpc::RunningInstance& running, std::uint64_t revision, NodeName node,
+                    const std::string& why) {
+  return {.workload = running.workload,
+          .revision = revision,
+          .node = std::move(node),
+          .reason = "adopted: " + why,
+          .port = running.port,
+          .ports = running.ports,
+          .index = running.index,
+          .adopted = running.instance,
+          .lease = running.lease};
+}
+
 }  // namespace
 
 Adoptions adoptions(const ClusterState& state, const rpc::Register& registration) {
@@ -77,21 +90,14 @@ Adoptions adoptions(const ClusterState& state, const rpc::Register& registration
     // Once an operator has changed the workload, an unknown spec is an older one.
     const bool is_paused = stable && record.roll.pause == Pause::Asked;
     if (!is_known && (is_paused ? stable->at : record.applied_at) > state.restored_at) continue;
-    out.commands.emplace_back(PlaceInstance{
-        .workload = running.workload,
-        .revision = stable && !is_current ? stable->number : record.revision,
-        .node = node->first,
-        .reason = std::string("adopted: it was started after the restored snapshot was taken") +
-                  (is_known ? "" : ", with a spec or files that the snapshot does not have"),
-        .port = running.port,
-        .ports = running.ports,
-        .index = running.index,
-        .adopted = running.instance,
-        .lease = running.lease});
+    out.commands.emplace_back(
+        adopt(running, stable && !is_current ? stable->number : record.revision, node->first,
+              std::string("it was started after the restored snapshot was taken") +
+                  (is_known ? "" : ", with a spec or files that the snapshot does not have")));
     for (const Placement* old : placements_of(state, running.workload)) {
       if (is_outdated(state, *old, registration, running, *status))
         out.commands.emplace_back(
-            StopInstance{old->instance, "it was replaced before the restore"});
+            StopInstance{old->instance, "it was replaced before the restore", Cause::Surplus});
     }
     if (is_known || !paused.insert(running.workload).second) continue;
     if (!stable) out.pauses.emplace_back(RestartWorkload{running.workload});
@@ -129,14 +135,7 @@ std::vector<CommandBody> adoptions_after_reboot(const ClusterState& state,
       continue;
     ++adopted[running.workload];
     commands.emplace_back(
-        PlaceInstance{.workload = running.workload,
-                      .revision = record.revision,
-                      .node = node->first,
-                      .reason = "adopted: its node started it without a coordinator",
-                      .port = running.port,
-                      .ports = running.ports,
-                      .index = running.index,
-                      .adopted = running.instance});
+        adopt(running, record.revision, node->first, "its node started it without a coordinator"));
   }
   return commands;
 }

@@ -19,7 +19,7 @@ auto assigned(const Placement& placement) {
   return std::make_tuple(placement.lost, placement.wanted, placement.status.phase == Phase::Done,
                          placement.token, placement.revision, placement.active, placement.released,
                          placement.exclusive, placement.lease, placement.turn, placement.index,
-                         placement.permit, placement.is_release_waived,
+                         placement.permit, placement.is_release_waived, placement.fencing,
                          placement.status.newest_peer, std::cref(placement.pins),
                          std::cref(placement.promisers));
 }

@@ -7,16 +7,16 @@
 #include "base/model/fitness.h"
 #include "failover/healing/healer.h"
 #include "failover/jobs/job_planner.h"
+#include "failover/leases/fencing_need.h"
 #include "failover/leases/promisers.h"
 #include "failover/leases/succession.h"
 #include "failover/placement/placer.h"
 #include "failover/placement/rebalance.h"
 #include "failover/placement/relocation.h"
 #include "failover/placement/trimmer.h"
-#include "failover/rollout/every_node_planner.h"
 #include "failover/rollout/file_turns.h"
 #include "failover/rollout/judge.h"
-#include "failover/rollout/surge_planner.h"
+#include "failover/rollout/planner.h"
 
 namespace muster::failover {
 namespace {
@@ -25,7 +25,7 @@ namespace {
 class PlanningRound {
  public:
   PlanningRound(PlanDraft& draft, Agenda& agenda)
-      : draft_(draft), agenda_(agenda), holds_(draft, agenda.moves()), placer_(draft, holds_) {}
+      : draft_(draft), agenda_(agenda), holds_(draft, agenda.moves()) {}
   [[nodiscard]] Plan run();  // call only once
   [[nodiscard]] std::size_t instances_read() const { return instances_read_; }
 
@@ -41,7 +41,7 @@ class PlanningRound {
   [[nodiscard]] bool postpones(const WorkloadRecord& record);
   void note_outcome(const std::string& workload);
   void plan_for(const WorkloadRecord& record);
-  void plan_service(const WorkloadRecord& record);
+  void plan_service(const WorkloadRecord& record, Placer& placer);
   // Returns a human-readable reason why no instance is active; empty if one is.
   [[nodiscard]] std::string activate(const WorkloadRecord& record);
   [[nodiscard]] std::string why_not_activated(const WorkloadRecord& record, const Activate& wanted);
@@ -49,12 +49,12 @@ class PlanningRound {
   [[nodiscard]] bool awaits_reports(const WorkloadRecord& record);
   [[nodiscard]] bool may_be_active_elsewhere(const WorkloadRecord& record,
                                              const Placement& placement);
-  void update_promisers(const WorkloadRecord& record);
+  void update_leases(const WorkloadRecord& record);
 
   PlanDraft& draft_;
   Agenda& agenda_;
   PlacementHolds holds_;
-  Placer placer_;
+  std::map<std::string, NodeName> ended_on_;  // of exclusive workloads, in this plan
   std::size_t instances_read_ = 0;
   std::map<Turn, const WorkloadRecord*> reopened_;  // not planned yet
   std::set<std::string>
@@ -87,7 +87,7 @@ Plan PlanningRound::run() {
     if (postpones(*record)) continue;
     if (on_workload) on_workload(record->spec.name);
     plan_for(*record);
-    update_promisers(*record);
+    update_leases(*record);
     for (const std::string& workload : draft_.take_affected()) reopen(workload);
     note_outcome(record->spec.name);
   }
@@ -126,46 +126,44 @@ void PlanningRound::plan_for(const WorkloadRecord& record) {
   instances_read_ += draft_.occupancy().instances_of(name).size();
   if (record.unmanaged) {
     return draft_.wait(
-        record, "it is not managed: nothing is started, stopped or moved until `muster manage " +
-                    name + "`");
+        "it is not managed: nothing is started, stopped or moved until `muster manage " + name +
+        "`");
   }
   if (record.may_have_run) {
     return draft_.unplaceable(
-        record,
         {"it may have run since the restored snapshot was taken: if it has not, `muster restart " +
          name + "`"});
   }
   find_displaced(draft_, record);
-  record.spec.job ? JobPlanner(draft_, holds_, placer_).run_job(record) : plan_service(record);
+  Placer placer(draft_, holds_, record.spec.exclusive ? ended_on_[name] : "");
+  record.spec.job ? JobPlanner(draft_, holds_, placer).run_job() : plan_service(record, placer);
 }
 
 // A lost member is replaced before another member is made active, so that its loss counts once
 // against the flap budget (as one Setback) and not twice.
-void PlanningRound::plan_service(const WorkloadRecord& record) {
+void PlanningRound::plan_service(const WorkloadRecord& record, Placer& placer) {
   const RolloutLimits limits(draft_.state(), record);
   RolloutJudge judge(draft_, holds_, limits);
-  SurgePlanner surge(draft_, holds_, placer_, limits);
+  RolloutPlanner planner(draft_, holds_, placer, limits);
   Trimmer trimmer(draft_);
-  Healer healer(draft_, holds_, placer_, record);
+  Healer healer(draft_, holds_, placer);
   healer.settle(is_holder_away(record));
   const bool rolls = record.roll.open();
-  if (rolls && judge.judge(record)) return;
-  // In an exclusive workload, the lease ensures that the old instance stops first.
-  const bool surges = rolls && !record.spec.exclusive;
-  if (!record.spec.on_every_node) surges ? surge.surge(record) : placer_.fill(record);
+  if (rolls && judge.judge()) return;
+  if (!record.spec.on_every_node) planner.add_instances();
   const std::string inactive = activate(record);
   if (record.spec.on_every_node) {
-    EveryNodePlanner(draft_, holds_, limits).cover_nodes(record);
+    planner.cover_nodes();
   } else {
-    trimmer.vacate(record);
+    trimmer.vacate();
     if (!is_holder_away(record)) {
-      surges ? surge.retire(record) : trimmer.stop_replaced(record);
-      if (!awaits_reports(record)) trimmer.trim(record);
+      planner.retire();
+      if (!awaits_reports(record)) trimmer.trim();
     }
   }
   grant_turns(draft_, limits, record);
-  draft_.watch(record);
-  if (rolls && !judge.judge_refusal(record)) judge.conclude(record);
+  draft_.watch();
+  if (rolls && !judge.judge_refusal()) judge.conclude();
   healer.place_seconds();
   if (inactive.empty()) return;
   draft_.keep_on_agenda();
@@ -176,13 +174,10 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
 // After a restore, an adopted instance must not displace one whose agent has yet to report.
 bool PlanningRound::awaits_reports(const WorkloadRecord& record) {
   if (draft_.state().unrecorded_below == 0 ||
-      draft_.instances_of(record).current.size() <= record.replicas())
+      draft_.instances().current.size() <= record.replicas())
     return false;
-  if (draft_.now() < draft_.context().reports_by) {
-    draft_.replan_at(draft_.context().reports_by);
-  } else if (!record.holder_unknown || !has_active(record.spec) || record.replicas() == 0) {
-    return false;
-  }
+  if (draft_.is_before(draft_.context().reports_by(record.spec))) return true;
+  if (!record.holder_unknown || !has_active(record.spec) || record.replicas() == 0) return false;
   draft_.keep_on_agenda();
   return true;
 }
@@ -191,9 +186,8 @@ bool PlanningRound::awaits_reports(const WorkloadRecord& record) {
 // standby that has returned, so no standby is surplus yet.
 bool PlanningRound::is_holder_away(const WorkloadRecord& record) {
   if (!has_active(record.spec) || record.replicas() == 0) return false;
-  const Placements& placements = draft_.occupancy().instances_of(record.spec.name);
   return std::ranges::any_of(
-      placements, [&](const Placement* one) { return may_be_active_elsewhere(record, *one); });
+      draft_.placed(), [&](const Placement* one) { return may_be_active_elsewhere(record, *one); });
 }
 
 // Whether the instance is, or may have been, the active one, and the masters cannot reach it.
@@ -245,11 +239,7 @@ void PlanningRound::forget_ended() {
       const auto record = draft_.state().workloads.find(placement.workload);
       if (record == draft_.state().workloads.end()) continue;
       if (record->second.revision != placement.revision) made_room_.insert(placement.workload);
-      // If several instances preceded an exclusive one, the last to stop is arbitrary, so its node
-      // is not preferred.
-      const bool one_of_many = record->second.spec.exclusive && !placement.exclusive;
-      if (placement.lease != Duration{0} && !one_of_many)
-        placer_.on_lease_ended(placement.workload, placement.node);
+      if (record->second.spec.exclusive) ended_on_.emplace(placement.workload, placement.node);
     }
   }
   // Reopened last, because their position in the planning order depends on made_room_.
@@ -260,21 +250,19 @@ std::string PlanningRound::activate(const WorkloadRecord& record) {
   const WorkloadSpec& spec = record.spec;
   if (!has_active(spec) || draft_.context().version < Activate::kKind.since) return "";
   if (record.replicas() == 0 && !spec.on_every_node) return "";
-  const Placements& placements = draft_.occupancy().instances_of(spec.name);
+  const Placements& placements = draft_.placed();
   Succession next =
       succession(draft_.state(), record, placements, draft_.now(), draft_.context().brakes);
   if (next.again != WallTime{}) draft_.replan_at(next.again);
   if (!next.activate) return std::move(next.wait);
-  if (std::string why = why_not_activated(record, *next.activate); !why.empty()) {
-    draft_.wait(record, std::move(why));
+  if (draft_.waits(why_not_activated(record, *next.activate)))
     return next.activate->reason + ", and no standby takes over";
-  }
   draft_.decide(std::move(*next.activate), placements);
   return std::move(next.wait);
 }
 
 std::string PlanningRound::why_not_activated(const WorkloadRecord& record, const Activate& wanted) {
-  const Placements& placements = draft_.occupancy().instances_of(record.spec.name);
+  const Placements& placements = draft_.placed();
   const Placement& next = **std::ranges::find(placements, wanted.instance, &Placement::instance);
   const auto holder = std::ranges::find_if(placements, &Placement::active);
   if (holder != placements.end() && !wanted.forced) return "";
@@ -291,16 +279,20 @@ std::string PlanningRound::why_not_activated(const WorkloadRecord& record, const
   return why;
 }
 
-void PlanningRound::update_promisers(const WorkloadRecord& record) {
-  const auto placements = [&]() -> const Placements& {
-    return draft_.occupancy().instances_of(record.spec.name);
-  };
+void PlanningRound::update_leases(const WorkloadRecord& record) {
   // A decision rebuilds the list of instances, but keeps their order.
-  for (std::size_t at = 0; at < placements().size(); ++at) {
-    const Placement& placement = *placements()[at];
+  for (std::size_t at = 0; at < draft_.placed().size(); ++at) {
+    const Placement& placement = *draft_.placed()[at];
+    if (placement.wanted == Wanted::Run && placement.lease != Duration{0} &&
+        draft_.context().version >= SetFencing::kKind.since &&
+        must_be_fenced(draft_.state(), record, placement, draft_.placed()) ==
+            placement.fencing.is_off()) {
+      draft_.decide(SetFencing{placement.instance, !placement.fencing.is_off()}, {&placement});
+      continue;
+    }
     if (!placement.active && placement.status.newest_peer == 0 && !placement.promisers) continue;
     BoxedOptional<Promisers> next =
-        next_promisers(draft_.state(), placement, placements(), draft_.context().is_gone);
+        next_promisers(draft_.state(), placement, draft_.placed(), draft_.context().is_gone);
     if (next != placement.promisers)
       draft_.decide(SetPromisers{placement.instance, placement.token, std::move(next)},
                     {&placement});

@@ -39,8 +39,7 @@ NodeInfo as_said(const NodeRecord& node) {
 // Those that are lost come last: one may be back while a hook runs.
 std::vector<std::string> other_members(const ClusterState& state, const Placement& member,
                                        Placements group) {
-  std::stable_partition(group.begin(), group.end(),
-                        [](const Placement* one) { return !one->lost; });
+  std::ranges::stable_partition(group, [](const Placement* one) { return !one->lost; });
   std::vector<std::string> hosts;
   for (const Placement* other : group) {
     const auto node = state.nodes.find(other->node);
@@ -132,6 +131,7 @@ std::optional<rpc::Assignment> assignment_of(const ClusterState& state,
   item.released = placement.released;
   item.permit = placement.permit;
   item.is_release_waived = placement.is_release_waived;
+  item.fencing = placement.fencing;
   item.pins = placement.pins;
   item.turn = placement.turn;
   if (item.spec.group) {
@@ -191,10 +191,9 @@ std::vector<CommandBody> admit(const ClusterState& state, const rpc::Register& r
   for (const Placement* copy : placements_on(state, name)) {
     const Placement& placement = *copy;
     const InstanceId id = placement.instance;
-    const bool runs = std::any_of(
-        registration.instances.begin(), registration.instances.end(), [&](const auto& s) {
-          return s.instance == id && (s.phase != Phase::Stopped || s.owes_release);
-        });
+    const bool runs = std::ranges::any_of(registration.instances, [&](const auto& s) {
+      return s.instance == id && (s.phase != Phase::Stopped || s.owes_release);
+    });
     // What has done its work is not to be done again because its node was away.
     const bool ended = placement.status.phase == Phase::Done;
     const bool may_have_run = placement.unconfirmed && !runs && !ended;

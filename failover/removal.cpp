@@ -12,7 +12,7 @@ constexpr std::chrono::minutes kLeavesWithin{2};
 
 // Instances with `on: every node` do not count, because they stop when the agent leaves.
 bool is_drained(const ClusterState& state, const NodeName& node) {
-  return std::none_of(state.placements.begin(), state.placements.end(), [&](const auto& one) {
+  return std::ranges::none_of(state.placements, [&](const auto& one) {
     const Placement& placement = one.second;
     if (placement.node != node || placement.lost || placement.status.phase == Phase::Done)
       return false;

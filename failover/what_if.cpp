@@ -61,7 +61,7 @@ std::map<std::string, Duration> measured_starts(const ClusterState& state) {
   }
   std::map<std::string, Duration> medians;
   for (auto& [workload, all] : times) {
-    std::sort(all.begin(), all.end());
+    std::ranges::sort(all);
     medians[workload] = all[all.size() / 2];
   }
   return medians;
@@ -137,7 +137,7 @@ class ForecastSimulation {
     return apply(out_.state, out_.state.index, command);
   }
 
-  ForecastStep& note(Action action, const Placement& placement, std::string reason) {
+  ForecastStep& note(ForecastAction action, const Placement& placement, std::string reason) {
     return out_.steps.emplace_back(ForecastStep{action, placement.workload, placement.instance,
                                                 placement.node, std::move(reason), clock_});
   }
@@ -195,7 +195,8 @@ class ForecastSimulation {
       if (!out_.failed.contains(placement.node) || placement.lost) continue;
       if (placement.leased())
         lease_free_[placement.workload] = elected + LeaseTimes{placement.lease}.wait();
-      if (placement.status.phase != Phase::Done) note(Action::Lose, placement, "its node fails");
+      if (placement.status.phase != Phase::Done)
+        note(ForecastAction::Lose, placement, "its node fails");
     }
     if (out_.quorum_lost) return;
     clock_ = std::max(options_.detection, elected);
@@ -221,15 +222,17 @@ class ForecastSimulation {
         continue;
       const WorkloadSpec& spec =
           spec_of(state().workloads.at(placement.workload), placement.revision);
-      if (spec.without_quorum == WithoutQuorum::Takeover || stays_in_failsafe(placement)) continue;
+      if (spec.without_quorum == WithoutQuorum::Takeover || placement.fencing.is_off() ||
+          stays_in_failsafe(placement))
+        continue;
       std::string why = "its lease is not renewed";
       if (max_pause_of(spec) != Duration{0})
         why += ": it is paused for " + duration_text(max_pause_of(spec)) + " first";
-      note(placement.exclusive ? Action::Stop : Action::Demote, placement, std::move(why)).at =
-          LeaseTimes{placement.lease}.terminate();
+      note(placement.exclusive ? ForecastAction::Stop : ForecastAction::Demote, placement,
+           std::move(why))
+          .at = LeaseTimes{placement.lease}.terminate();
     }
-    std::stable_sort(out_.steps.begin(), out_.steps.end(),
-                     [](const auto& a, const auto& b) { return a.at < b.at; });
+    std::ranges::stable_sort(out_.steps, {}, &ForecastStep::at);
   }
 
   [[nodiscard]] Duration start_of(const std::string& workload) const {
@@ -295,10 +298,8 @@ class ForecastSimulation {
   // Returns the workload's leased instances, which a command about its lease also affects.
   [[nodiscard]] std::vector<Placement> holders(const std::string& workload) const {
     std::vector<Placement> found;
-    for (const auto& [id, placement] : state().placements) {
-      if (placement.workload != workload || placement.lost || placement.wanted == Wanted::Stop)
-        continue;
-      if (placement.leased()) found.push_back(placement);
+    for (const Placement* one : placements_of(state(), workload)) {
+      if (one->leased() && !one->lost && one->wanted == Wanted::Run) found.push_back(*one);
     }
     return found;
   }
@@ -308,7 +309,8 @@ class ForecastSimulation {
     if (const auto* activate = get_if<Activate>(&command)) return decide(*activate);
     // A rollout never fails in a forecast, because the rollback would hide what does not fit.
     const auto* step = get_if<StepRollout>(&command);
-    if (step != nullptr && step->step == RolloutStep::Fail) return false;
+    if (step != nullptr && (step->step == RolloutStep::Fail || step->step == RolloutStep::Halt))
+      return false;
     if (!carry_out(command)) return false;
     if (const auto* stop = get_if<StopInstance>(&command)) {
       stopped(state().placements.at(stop->instance), stop->reason);
@@ -333,7 +335,7 @@ class ForecastSimulation {
     if (!carry_out(place)) return false;
     for (const Placement& placement : before)
       stopped(placement, "it is exclusive, and another follows it");
-    ForecastStep& step = note(Action::Place, state().placements.at(id), place.reason);
+    ForecastStep& step = note(ForecastAction::Place, state().placements.at(id), place.reason);
     const Duration from = exclusive ? lease_free(place.workload) : clock_;
     step.ready = expect(Answer::Ready, id, from + start_of(place.workload));
     step.measured = starts_.contains(place.workload);
@@ -349,13 +351,13 @@ class ForecastSimulation {
     for (const Placement& one : before) expect(Answer::Standby, one.instance, clock_);
     const Duration active =
         expect(Answer::Active, placement.instance, lease_free(placement.workload));
-    note(Action::Activate, placement, activate.reason).ready = active;
+    note(ForecastAction::Activate, placement, activate.reason).ready = active;
     return true;
   }
 
   void stopped(const Placement& placement, const std::string& reason) {
     if (placement.lost) return;  // its agent cannot be reached
-    note(Action::Stop, placement, reason);
+    note(ForecastAction::Stop, placement, reason);
     expect(Answer::Ended, placement.instance, clock_);
   }
 
@@ -403,13 +405,13 @@ class ForecastSimulation {
 
 }  // namespace
 
-std::string_view to_text(Action action) {
+std::string_view to_text(ForecastAction action) {
   switch (action) {
-    case Action::Lose: return "lose";
-    case Action::Place: return "place";
-    case Action::Activate: return "activate";
-    case Action::Demote: return "demote";
-    case Action::Stop: break;
+    case ForecastAction::Lose: return "lose";
+    case ForecastAction::Place: return "place";
+    case ForecastAction::Activate: return "activate";
+    case ForecastAction::Demote: return "demote";
+    case ForecastAction::Stop: break;
   }
   return "stop";
 }

@@ -45,17 +45,17 @@ struct ForecastOptions {
       should_abort{};  // Optional. Called between two steps; true aborts the forecast.
 };
 
-enum class Action {
+enum class ForecastAction {
   Lose,      // the instance's node fails
   Place,     // a new instance is placed
   Activate,  // the instance is made active
   Demote,    // the active instance loses its lease, and no other takes over
   Stop,
 };
-[[nodiscard]] std::string_view to_text(Action action);  // "lose", "place", ...
+[[nodiscard]] std::string_view to_text(ForecastAction action);  // "lose", "place", ...
 
 struct ForecastStep {
-  Action action = Action::Place;
+  ForecastAction action = ForecastAction::Place;
   std::string workload;
   InstanceId instance = 0;  // for a new instance: the ID that it gets unless others come first
   NodeName node;

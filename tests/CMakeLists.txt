@@ -180,6 +180,8 @@ muster_sim_test(week --mode week --nodes 100)
 # A node that was passed over is left without a copy; a new spec comes as the canary gets healthy;
 # one that has left waits to join again; a canary dies with its node; an old instance's second instances keep ending.
 muster_sim_seeds(rollouts SEEDS 3268 796 362 631)
+# A spare serves while a rollout relies on it.
+muster_sim_seeds(rollouts SEEDS 700001)
 muster_sim_seeds(config SEEDS 544 4740)
 # An end that went unheard: in the write that upgrades, and by a coordinator that was deposed.
 muster_sim_seeds(alerts SEEDS 559 1675 2824 4858 OPTIONS --seconds 45)

@@ -3,6 +3,20 @@
 #include <algorithm>
 
 namespace muster::agent {
+namespace {
+
+// An older master would drop the key `data`, which decides where the workload may run.
+std::uint32_t version_needed(const CommandBody& body) {
+  const auto has_data_key = [](const PutWorkload& put) { return put.spec.data.has_value(); };
+  const auto* put = get_if<PutWorkload>(&body);
+  const auto* manifest = get_if<ApplyManifest>(&body);
+  const bool states_data =
+      (put != nullptr && has_data_key(*put)) ||
+      (manifest != nullptr && std::ranges::any_of(manifest->workloads, has_data_key));
+  return states_data ? kRelease0_13 : kind_of(body).since;
+}
+
+}  // namespace
 
 CommonVersion common_version(const ClusterState& state,
                              const std::map<NodeName, Address>& masters) {
@@ -20,7 +34,7 @@ CommonVersion common_version(const ClusterState& state,
 }
 
 Status check_readable(const CommandBody& body, const CommonVersion& common) {
-  if (kind_of(body).since <= common.version) return {};
+  if (version_needed(body) <= common.version) return {};
   const std::string who = "master " + common.oldest;
   const std::string why = common.runs.empty()
                               ? who + " has not registered yet, and may be too old for this change"

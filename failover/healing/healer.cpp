@@ -5,7 +5,6 @@
 
 #include "base/model/fitness.h"
 #include "base/serving/serving.h"
-#include "failover/placement/instance_numbers.h"
 #include "failover/placement/relocation.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"
@@ -41,9 +40,8 @@ WallTime trouble_began(const CowMap<InstanceId, SecondTry>& tries, const Placeme
 }  // namespace
 
 const Placement* Healer::find(InstanceId instance) const {
-  const Placements& all = draft_.occupancy().instances_of(record_.spec.name);
-  const auto found = std::ranges::find(all, instance, &Placement::instance);
-  return found == all.end() ? nullptr : *found;
+  const auto found = std::ranges::find(draft_.placed(), instance, &Placement::instance);
+  return found == draft_.placed().end() ? nullptr : *found;
 }
 
 // Whether no other rule is about to replace the instance.
@@ -63,10 +61,7 @@ bool Healer::serves(const Placement& placement) {
 
 const StartHistory& Healer::history(std::uint64_t revision) {
   const auto [entry, is_new] = histories_.try_emplace(revision);
-  if (is_new) {
-    const Placements& all = draft_.occupancy().instances_of(record_.spec.name);
-    entry->second = history_of(record_, all, revision, draft_.now());
-  }
+  if (is_new) entry->second = history_of(record_, draft_.placed(), revision, draft_.now());
   return entry->second;
 }
 
@@ -78,9 +73,7 @@ bool Healer::is_late(const Placement& placement, WallTime not_before, Duration a
       std::max({draft_.since(unready_since(placement)), draft_.context().began, not_before});
   const Duration bound =
       bound_of(spec_of(record_, placement.revision), placement, history(revision_for(placement)));
-  const WallTime due = since + in_ms(std::max(bound, at_least));
-  draft_.replan_at(due);
-  return draft_.now() >= due;
+  return !draft_.is_before(since + in_ms(std::max(bound, at_least)));
 }
 
 // --- existing second instances ---
@@ -89,8 +82,7 @@ void Healer::settle(bool spares_standbys) {
   const auto is_open = [](const Placement& placement) {
     return placement.is_second && placement.wanted == Wanted::Run;
   };
-  for (const InstanceId id :
-       instances_that(draft_.occupancy().instances_of(record_.spec.name), is_open))
+  for (const InstanceId id : instances_that(draft_.placed(), is_open))
     settle(*find(id), spares_standbys);
 }
 
@@ -114,12 +106,14 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
     return;
   }
   if (!second.active && has_recovered(*first, second))
-    return draft_.stop(second, instance_text(*first) + " is ready after all");
+    return void(
+        draft_.act(second, {Cause::Surplus, instance_text(*first) + " is ready after all"}));
   if (!second.active && has_failed(*first, second))
-    return draft_.stop(second, "it is no better than " + instance_text(*first));
+    return void(
+        draft_.act(second, {Cause::Surplus, "it is no better than " + instance_text(*first)}));
   // A first instance that is up soon either counts as ready, or has crashed again.
   if (!serves(second) || is_ready(*first) || first->active) return draft_.set_aside(second, second);
-  if (!may_be_replaced(record_.spec, *first)) {
+  if (!may_be_replaced(record_, *first)) {
     add_wait_reason(instance_status_text(*first) + "; " + instance_text(second) +
                     " is a spare until it is ready again");
     return draft_.set_aside(*first, second);
@@ -127,27 +121,29 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
   // The fault may have ended for both, and only the next probe of the first would show that.
   if (spares_standbys || (first->was_ready && !has_stayed_ready(second)))
     return draft_.set_aside(second, second);
-  std::string why = instance_text(second) + " is ready in its place";
+  EndCause end{unready_cause_of(record_, *first), instance_text(second) + " is ready in its place"};
   const InstanceId loser = first->instance;
   draft_.decide(KeepSecond{id, true, true}, {&second, first});
-  draft_.stop(*find(loser), std::move(why));
+  draft_.act(*find(loser), std::move(end));
 }
 
 bool Healer::has_stayed_ready(const Placement& placement) {
-  const WallTime until = draft_.since(placement.ready_at) + in_ms(recovery_time_of(record_.spec));
-  draft_.replan_at(until);
-  return draft_.now() >= until;
+  return !draft_.is_before(draft_.since(placement.ready_at) +
+                           in_ms(recovery_time_of(record_.spec)));
 }
 
-// A spare that serves is not given up for a short recovery, such as the probation of an outlier.
+// A spare that serves is not given up for a short recovery, such as the probation of an outlier, or
+// while a rollout relies on it.
 bool Healer::has_recovered(const Placement& first, const Placement& second) {
+  if (record_.roll.open() && is_available(record_, second) && !is_available(record_, first))
+    return false;
   return serves(first) && (!first.was_ready || !is_ready(second) || has_stayed_ready(first));
 }
 
 bool Healer::has_failed(const Placement& first, const Placement& second) {
   if (!stays(second) || has_failed_at_once(second)) return true;
   if (is_ready(second)) return false;
-  if (second.was_ready) return may_be_replaced(record_.spec, second);
+  if (second.was_ready) return may_be_replaced(record_, second);
   const bool runs = second.status.phase != Phase::Pending;
   return is_late(second, {},
                  runs ? least_bound_of_second(tries_against(first).own.failed) : Duration{});
@@ -254,11 +250,9 @@ std::string Healer::why_backs_off(const Placement& first) {
   const auto is_unaffected = [&](const Placement* other) {
     return is_ready(*other) && other->ready_at <= unready_since(first);
   };
-  if (std::ranges::any_of(draft_.instances_of(record_).current, is_unaffected)) all = {};
+  if (std::ranges::any_of(draft_.instances().current, is_unaffected)) all = {};
   const WallTime by_workload = next_try_of_workload(own);
-  const WallTime until = std::max(by_workload, next_try_of_cluster(all));
-  if (until <= draft_.now()) return "";
-  draft_.replan_at(until);
+  if (!draft_.is_before(std::max(by_workload, next_try_of_cluster(all)))) return "";
   if (by_workload > draft_.now() && own.failed != 0)
     return "a second instance has not helped, so the next one waits";
   return all.failed != 0 ? "second instances have not helped other workloads, so this one waits"
@@ -266,14 +260,13 @@ std::string Healer::why_backs_off(const Placement& first) {
 }
 
 std::string Healer::why_no_second(const Placement& first, bool has_steady_instance) const {
-  if (std::string why = why_stays_on_its_node(record_, first); !why.empty()) return why;
-  if (record_.spec.restart.elsewhere == true) return "";
-  if (first.exclusive && first.status.pid != 0 && !is_failing(first))
-    return std::string("its exclusive process is not stopped while it runs; ") + kUnreadyRemedy;
-  // Clients could write to both, and only one of them stays.
-  if (has_data_volume(record_.spec) && is_replaced_at_home(record_.spec) && first.status.pid != 0 &&
-      !is_failing(first) && !record_.spec.group)
-    return "it keeps data, so it gets no second instance while it runs";
+  const WorkloadSpec& spec = record_.spec;
+  if (action_for(spec, unready_cause_of(record_, first)) == Action::Keep)
+    return why_left_alone(spec);
+  if (class_of(spec) == WorkloadClass::Local && !is_failing(first))
+    return "it may keep data, so it gets no second instance while it runs";
+  if (spec.restart.elsewhere == true) return "";
+  if (first.exclusive && first.status.pid != 0 && !is_failing(first)) return why_left_alone(spec);
   if (first.was_ready && !has_steady_instance)
     return "it gets no spare while no other instance is ready";
   return "";
@@ -295,6 +288,19 @@ Choice Healer::choose(const Placement& first) const {
   return draft_.occupancy().choose_for(spec, request);
 }
 
+// Without a lease, only its end keeps the instance from running beside its successor. The record of
+// that end makes the Placer choose another node, and limits the tries.
+bool Healer::move_first(const Placement& first) {
+  const bool is_proven = history(revision_for(first)).proven;
+  const auto was_tried = [&](const StartFailure& one) {
+    return one.revision == first.revision && (!is_proven || is_recent(one, draft_.now()));
+  };
+  if (draft_.state().version >= kRelease0_13 && !record_.roll.open() &&
+      std::ranges::none_of(record_.start_failures, was_tried))
+    draft_.act(first, {Cause::StartFailed, "its first start has failed: " + first.status.why});
+  return false;
+}
+
 bool Healer::place_second(const Placement& first) {
   Choice choice = choose(first);
   std::string why = why_backs_off(first);
@@ -314,20 +320,20 @@ bool Healer::place_second(const Placement& first) {
     add_wait_reason(why);
     return false;
   }
+  if (class_of(record_.spec) == WorkloadClass::Local && !first.exclusive) return move_first(first);
   choice.reason += "; " + instance_status_text(first);
   const InstanceId replaced = first.instance;
-  placer_.place_second(record_, std::move(choice), first, revision_for(first),
-                       history(revision_for(first)).proven);
-  const Placement& newest = *draft_.occupancy().instances_of(record_.spec.name).back();
+  const std::uint64_t revision = revision_for(first);
+  placer_.place(std::move(choice), &first, revision, history(revision).proven);
+  const Placement& newest = *draft_.placed().back();
   if (newest.replaces == replaced && !newest.exclusive) draft_.set_aside(newest, newest);
   return true;
 }
 
 void Healer::place_seconds() {
   if (!draft_.context().heals || !may_heal(record_.spec)) return;
-  const std::vector<InstanceId> candidates =
-      instances_that(draft_.occupancy().instances_of(record_.spec.name),
-                     [&](const Placement& placement) { return is_candidate(placement); });
+  const std::vector<InstanceId> candidates = instances_that(
+      draft_.placed(), [&](const Placement& placement) { return is_candidate(placement); });
   if (candidates.empty()) return;
   draft_.keep_on_agenda();
   const auto has_lease = [](const Placement* placement) { return placement->status.pid != 0; };
@@ -337,14 +343,14 @@ void Healer::place_seconds() {
     return placement->status.phase == Phase::Stopped;
   };
   if (record_.spec.exclusive &&
-      (std::ranges::any_of(draft_.instances_of(record_).stopping, has_lease) ||
+      (std::ranges::any_of(draft_.instances().stopping, has_lease) ||
        std::ranges::any_of(placements_of(draft_.state(), record_.spec.name), has_just_ended)))
     return;
-  if (InstanceSets::ready(draft_.instances_of(record_).current) >= record_.replicas() ||
+  if (InstanceSets::ready(draft_.instances().current) >= record_.replicas() ||
       !what_is_missing(draft_.state(), record_.pins).empty())
     return;
   std::map<NodeName, std::optional<WallTime>> dependencies_up;
-  const Placements all = draft_.occupancy().instances_of(record_.spec.name);
+  const Placements all = draft_.placed();
   // After a shared fault, each instance needs up to a probe period to show that it is ready again.
   const bool has_steady_instance = std::ranges::any_of(all, [&](const Placement* other) {
     return other->wanted == Wanted::Run &&

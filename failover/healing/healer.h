@@ -20,8 +20,8 @@ namespace muster::failover {
 class Healer {
  public:
   // Pre: all arguments outlive this object.
-  Healer(PlanDraft& draft, PlacementHolds& holds, Placer& placer, const WorkloadRecord& record)
-      : draft_(draft), holds_(holds), placer_(placer), record_(record) {}
+  Healer(PlanDraft& draft, PlacementHolds& holds, Placer& placer)
+      : draft_(draft), holds_(holds), placer_(placer) {}
 
   // Keeps or stops the second instances whose outcome is known. Call before the other planners.
   // With `spares_standbys`, no first instance is stopped, because an unreachable active instance
@@ -64,12 +64,13 @@ class Healer {
   [[nodiscard]] Choice choose(const Placement& first) const;
   // Returns false if this plan must place no further second instance.
   bool place_second(const Placement& first);
+  bool move_first(const Placement& first);
   void add_wait_reason(const std::string& text);
 
   PlanDraft& draft_;
   PlacementHolds& holds_;
   Placer& placer_;
-  const WorkloadRecord& record_;
+  const WorkloadRecord& record_ = draft_.workload();
   std::map<std::uint64_t, StartHistory> histories_;  // by revision
 };
 

@@ -36,9 +36,10 @@ bool may_heal(const WorkloadSpec& spec) {
          !spec.on_every_node && spec.driver != kNoDriver;
 }
 
-bool may_be_replaced(const WorkloadSpec& spec, const Placement& placement) {
-  return !placement.was_ready || keeps_crashing(placement) ||
-         (spec.restart.elsewhere == true && placement.status.excluded != Excluded::Unreachable);
+bool may_be_replaced(const WorkloadRecord& record, const Placement& placement) {
+  const Cause cause = unready_cause_of(record, placement);
+  return may_end(action_for(record.spec, cause)) &&
+         (cause != Cause::Unready || placement.status.excluded != Excluded::Unreachable);
 }
 
 StartHistory history_of(const WorkloadRecord& record, const Placements& placed,

@@ -14,7 +14,7 @@ namespace muster::failover {
 // Whether the workload's instances can get second instances at all.
 [[nodiscard]] bool may_heal(const WorkloadSpec& spec);
 // Whether an unready instance may be stopped once its second instance serves.
-[[nodiscard]] bool may_be_replaced(const WorkloadSpec& spec, const Placement& placement);
+[[nodiscard]] bool may_be_replaced(const WorkloadRecord& record, const Placement& placement);
 
 // What is known about the starts of one revision.
 struct StartHistory {

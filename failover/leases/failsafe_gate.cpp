@@ -17,6 +17,9 @@ constexpr int kWaitsForConfirmation = 5;  // each lasts about one lease
 }  // namespace
 
 void FailsafeGate::follow(const Placement* was, const Placement* is) {
+  if (was != nullptr) unfenced_.erase(was->instance);
+  if (is != nullptr && is->wanted == Wanted::Stop && may_run_unfenced(*is))
+    unfenced_.insert(is->instance);
   if (was != nullptr && was->promisers) {
     for (const std::string& ip : was->promisers->addresses) {
       holders_[ip].erase(was->instance);
@@ -31,6 +34,7 @@ void FailsafeGate::follow(const Placement* was, const Placement* is) {
 // the address over on its own, nor an instance of another workload.
 bool FailsafeGate::is_address_in_doubt(const ClusterState& state, const Placement& successor,
                                        const WorkloadSpec& spec) const {
+  if (spec.floating_address && !unfenced_.empty()) return true;
   if (spec.without_quorum == WithoutQuorum::Takeover &&
       std::ranges::any_of(placements_of(state, successor.workload),
                           [&](const Placement* one) { return is_out_of_reach(state, *one); }))

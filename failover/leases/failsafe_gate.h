@@ -37,6 +37,7 @@ class FailsafeGate {
   SinceByToken withheld_;     // since when a promise to the holder is known to be withheld
   SinceByToken unconfirmed_;  // since when the order to stop has not been confirmed
   std::map<std::string, std::set<InstanceId>> holders_;  // by each address in Promisers::addresses
+  std::set<InstanceId> unfenced_;  // unwanted, but they may go on with addresses that are not known
 };
 
 }  // namespace muster::failover

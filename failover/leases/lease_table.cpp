@@ -7,6 +7,7 @@
 #include "base/model/floating_ip.h"
 #include "base/model/instance_index.h"
 #include "failover/leases/lease.h"
+#include "failover/placement/feasibility.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
@@ -72,13 +73,27 @@ LeaseTable::LeaseTable(const ClusterState& state, Instant now) {
   for (const std::string& workload : extended_for_former) grants_[workload].extended = false;
   if (state.restored_at == WallTime{}) return;
   for (const auto& [name, node] : state.nodes) {
-    if (node.state == NodeState::Alive && node.info.takes_workloads) unreported_.insert(name);
+    if (node.state == NodeState::Alive && node.info.takes_workloads)
+      reports_by_[name] = now + kReportsAwaited;
   }
-  reports_by_ = unreported_.empty() ? now : now + kReportsAwaited;
 }
 
 void LeaseTable::on_registered(const NodeName& node, Instant now) {
-  if (unreported_.erase(node) != 0 && unreported_.empty()) reports_by_ = std::min(reports_by_, now);
+  if (const auto due = reports_by_.find(node); due != reports_by_.end())
+    due->second = std::min(due->second, now);
+}
+
+// The constraints may have changed since the snapshot. That is safe to ignore for replicas, because
+// the new holder probes for their floating IP.
+Instant LeaseTable::reports_by(const ClusterState& state, const WorkloadSpec& spec) const {
+  Instant last{};
+  for (const auto& [name, due] : reports_by_) {
+    const auto node = state.nodes.find(name);
+    if (!only_shares_address(spec) || node == state.nodes.end() ||
+        !why_displaced(node->second, spec))
+      last = std::max(last, due);
+  }
+  return last;
 }
 
 std::string LeaseTable::other_with(const IpAddress& ip, const std::string& workload,
@@ -105,9 +120,13 @@ std::string LeaseTable::why_not_taken(const ClusterState& state, const Placement
     const std::string other = other_with(ip, placement.workload, now);
     if (!other.empty()) return "an instance of " + other + " may still have " + ip.text();
   }
+  for (const Placement* other : placements_of(state, placement.workload)) {
+    if (other->instance != placement.instance && may_run_unfenced(*other))
+      return unfenced_holder_text(*other);
+  }
   const auto record = state.workloads.find(placement.workload);
   if (record != state.workloads.end() && record->second.holder_unknown &&
-      now < reports_by_ + LeaseTimes{placement.lease}.wait())
+      now < reports_by(state, record->second.spec) + LeaseTimes{placement.lease}.wait())
     return "an instance from before the restore may have it";
   return "";
 }

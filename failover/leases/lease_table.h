@@ -45,10 +45,10 @@ class LeaseTable {
   // See FailsafeGate::follow().
   void follow(const Placement* was, const Placement* is) { failsafe_.follow(was, is); }
 
-  // After a restore, the time by which all nodes that may hold a lease have registered, or their
-  // lease extensions (see extended_until()) have expired. A lease whose holder is unknown becomes
-  // free one lease period later.
-  [[nodiscard]] Instant reports_by() const { return reports_by_; }
+  // After a restore, the time by which all nodes that may hold the workload's lease have
+  // registered, or their lease extensions (see extended_until()) have expired. A lease whose holder
+  // is unknown becomes free one lease period later.
+  [[nodiscard]] Instant reports_by(const ClusterState& state, const WorkloadSpec& spec) const;
   void on_registered(const NodeName& node, Instant now);
 
   // The time until which the lease that this instance wants belongs to another or an unknown
@@ -84,8 +84,7 @@ class LeaseTable {
                                           Instant now);
 
   FailsafeGate failsafe_;
-  Instant reports_by_{};
-  std::set<NodeName> unreported_;  // nodes that have not registered since a restore
+  std::map<NodeName, Instant> reports_by_;  // for the nodes that were alive, after a restore
   std::map<NodeName, Extension> extensions_;
   std::map<std::string, Grant> grants_;  // by workload
   // the leases granted to each node

@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <iterator>
 
+#include "failover/leases/fencing_need.h"
+
 namespace muster::failover {
 
 void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::uint32_t version) {
   if (std::exchange(version_, version) != version) {
     state_.workloads.clear();
     everywhere_.clear();
+    single_holders_.clear();
   }
   changed_.clear();
   const bool same = state.placements.shares_all_with(state_.placements) &&
@@ -18,9 +21,11 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
   if (!same) unseen_ = parked_.size();
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
     if (was != nullptr) everywhere_.erase(was->first);
+    if (was != nullptr) single_holders_.erase(was->first);
     if (was != nullptr && is == nullptr) unpark(was->first);
     if (is == nullptr) return;
     if (is->second.spec.on_every_node && !is->second.spec.job) everywhere_.insert(is->first);
+    if (has_single_holder(is->second)) single_holders_.insert(is->first);
     changed_.push_back(&is->second);
   });
   // If all workloads have changed, no names need to be collected.
@@ -32,10 +37,14 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
     if (was != nullptr) keep(was->second.workload);
     if (is != nullptr) keep(is->second.workload);
   });
-  state.nodes.changes_since(state_.nodes, [&](const auto* /*was*/, const auto* is) {
+  bool suits_others = false;  // a node may have become, or ceased to be, a possible successor
+  state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
+    suits_others = suits_others || was == nullptr || is == nullptr ||
+                   was->second.info != is->second.info || was->second.marks != is->second.marks;
     if (all || is == nullptr) return;
     for (const Placement* placement : occupancy.instances_on(is->first)) keep(placement->workload);
   });
+  if (suits_others) names_.append_range(single_holders_);
   for (const std::string& name : everywhere_) {
     const bool waits = !state.workloads.at(name).spec.after.empty();
     if (waits || !state.nodes.shares_all_with(state_.nodes)) keep(name);

@@ -51,6 +51,7 @@ class Agenda {
   std::vector<const WorkloadRecord*> changed_;  // sorted by name
   std::vector<std::string> names_;              // further workloads; unsorted, with duplicates
   std::set<std::string> everywhere_;            // workloads with `on: every node`
+  std::set<std::string> single_holders_;        // see has_single_holder()
   std::set<InstanceId> departing_;
   std::multiset<WallTime> moves_;
   CowMap<std::string, std::string> parked_;  // what each workload waits for

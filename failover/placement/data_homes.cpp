@@ -4,32 +4,12 @@
 #include <iterator>
 #include <set>
 
-#include "base/model/fitness.h"
+#include "base/model/data_location.h"
 #include "base/model/restart_escalation.h"
 #include "failover/placement/feasibility.h"
 
 namespace muster::failover {
 namespace {
-
-// Whether the workload is made to continue on another node. A group's new member gets its data from
-// the active one, and a unit with a lease has declared none.
-bool fails_over(const WorkloadSpec& spec) {
-  return spec.group || (lease_of(spec) != Duration{0} && !has_data_volume(spec));
-}
-
-// A volume that the running revision has too may only be mounted late.
-bool lacks_new_volume(const NodeRecord& node, const WorkloadRecord& record) {
-  const std::string* volume = missing_volume(node.info, record.spec);
-  return volume != nullptr && std::ranges::any_of(record.former, [&](const FormerSpec& one) {
-           return std::ranges::count(one.spec.host_volumes, *volume) == 0;
-         });
-}
-
-// Whether an operator has said that the workload does not belong on the node.
-bool is_ruled_out(const NodeRecord& node, const WorkloadRecord& record) {
-  return node.marks.removed || !node.marks.successor.empty() || !node.info.takes_workloads ||
-         why_displaced(node, record.spec) || lacks_new_volume(node, record);
-}
 
 // A cordon keeps further instances off a node, but not the successor of one that has data there.
 bool takes_successor(const NodeRecord& node) {
@@ -40,28 +20,20 @@ bool takes_successor(const NodeRecord& node) {
 
 DataHomes::DataHomes(const PlanDraft& draft, const WorkloadRecord& record)
     : draft_(draft), record_(record), placed_(draft.occupancy().instances_of(record.spec.name)) {
-  if (!keeps_data(record) || record.spec.job || record.spec.on_every_node) return;
-  find_homes();
-  find_vacancies();
-}
-
-// The record learns a home only when an instance is no longer ready, so the instances count too.
-// They come from the state, which still has those that this plan has forgotten or leaves out.
-void DataHomes::find_homes() {
-  Placements served = placements_of(draft_.state(), record_.spec.name);
-  std::erase_if(served, [](const Placement* one) { return !one->index || !has_served(*one); });
-  std::ranges::reverse(served);
-  std::ranges::stable_sort(served, {}, [](const Placement* one) {
-    return std::pair(one->lost, one->wanted == Wanted::Stop);
-  });
-  const auto add = [&](std::uint32_t index, const NodeName& node) {
-    std::vector<NodeName>& nodes = homes_[index];
-    if (nodes.empty()) recent_.push_back(index);
-    nodes.push_back(node);
-  };
-  for (const Placement* one : served) add(one->index.value_or(0), one->node);
-  for (auto home = record_.homes.rbegin(); home != record_.homes.rend(); ++home)
-    add(home->index, home->node);
+  if (record.spec.on_every_node) return;
+  if (record.spec.job) {
+    for (const NodeName& node : nodes_with_volumes(draft.state(), record.spec)) {
+      if (absence_of(draft.occupancy().node(node), record.spec) != Cause::NodeRemoved)
+        vacancies_.push_back({.home = node, .is_bound = true});
+    }
+  } else if (has_homes(record)) {
+    // The state still has the instances that this plan has forgotten or leaves out.
+    for (const IndexHome& home : muster::homes_of(draft.state(), record)) {
+      if (!homes_.contains(home.index)) recent_.push_back(home.index);
+      homes_[home.index].push_back(home.node);
+    }
+    find_vacancies();
+  }
 }
 
 const std::vector<NodeName>& DataHomes::homes_of(std::uint32_t index) const {
@@ -114,34 +86,18 @@ DataHomes::Vacancy DataHomes::vacancy_of(std::uint32_t index) const {
   return vacancy;
 }
 
-// After a power cut of the whole site, a node that is missing may only be slower to boot.
-bool DataHomes::may_be_booting(const NodeRecord& node) const {
-  const auto& is_unseen = draft_.context().is_unseen;
-  return node.state == NodeState::Left ||
-         (node.state == NodeState::Failed && is_unseen && is_unseen(node.info.name));
-}
-
 // `leaving` is the instance there that is lost, was given up or must move; null if there is none.
 bool DataHomes::is_awaited(const NodeName& home, const Placement* leaving) const {
   const WorkloadSpec& spec = record_.spec;
-  const NodeRecord* node = home.empty() ? nullptr : draft_.occupancy().node(home);
-  if (node == nullptr || is_ruled_out(*node, record_)) return false;
-  // A group must not stay without its standby because a node has failed during its maintenance.
-  if (node->maintenance == Maintenance::Draining &&
-      (spec.group ? node->state != NodeState::Failed : !fails_over(spec)))
-    return true;
-  if (fails_over(spec)) {
-    return leaving == nullptr && !why_closed(*node) && !why_unsuited(*node, spec) &&
-           node->conditions.empty() && !(record_.roll.open() && record_.roll.refused_on == home);
-  }
-  if (leaving != nullptr && spec.restart.moves != 0 &&
-      given_up(record_, *leaving) == GivenUp::There)
-    return false;
-  if (may_be_booting(*node)) {
-    return (node->state == NodeState::Left && node->maintenance == Maintenance::Cordoned) ||
-           draft_.now() < draft_.since(node->since) + kLeftFor;
-  }
-  return node->state == NodeState::Alive && !(node->cut_off && lease_of(spec) != Duration{0});
+  const NodeRecord* node = draft_.occupancy().node(home);
+  Cause cause = absence_of(node, spec);
+  if (cause != Cause::NodeRemoved && why_displaced(*node, spec)) cause = Cause::RuledOut;
+  if (cause == Cause::Unknown && leaving != nullptr) cause = draft_.cause_of(*leaving).cause;
+  if (cause != Cause::Unknown) return action_for(spec, cause) == Action::Wait;
+  // Otherwise only `data: local` waits for a node that cannot take the instance.
+  return class_of(spec) == WorkloadClass::Local ||
+         (!why_closed(*node) && !why_unsuited(*node, spec) && node->conditions.empty() &&
+          !(record_.roll.open() && record_.roll.refused_on == home));
 }
 
 // Whether another index has moved to the node, and the two cannot run side by side.
@@ -168,8 +124,12 @@ std::vector<DataHomes::Vacancy> DataHomes::vacancies_for(const Placement* replac
 
 void DataHomes::restrict(const Placement* replaces, PlacementRequest& request) const {
   const std::vector<Vacancy> wanted = vacancies_for(replaces);
-  request.only_at_home =
-      is_replaced_at_home(record_) && std::ranges::all_of(wanted, &Vacancy::is_bound);
+  request.only_at_home = (is_replaced_at_home(record_) || (record_.spec.job && !wanted.empty())) &&
+                         std::ranges::all_of(wanted, &Vacancy::is_bound);
+  if (homes_.empty() && !wanted.empty() && !record_.spec.job) {
+    for (const NodeName& node : nodes_with_leftovers(draft_.state(), record_.spec))
+      request.homes[node] = !in_use_.contains(node);
+  }
   if (record_.replicas() > 1) {
     for (const auto& [index, nodes] : homes_) {
       for (const NodeName& node : nodes) {
@@ -179,10 +139,13 @@ void DataHomes::restrict(const Placement* replaces, PlacementRequest& request) c
   }
   for (const Vacancy& vacancy : wanted) {
     if (vacancy.is_bound) {
-      if (vacancy.predecessor == nullptr) request.homes[vacancy.home] = true;
+      if (!is_closed_to(vacancy, request.revision)) request.homes[vacancy.home] = true;
       continue;
     }
     if (vacancy.predecessor != nullptr) request.excluded.push_back(vacancy.predecessor->node);
+    if (const NodeRecord* home = draft_.occupancy().node(vacancy.home);
+        home != nullptr && !home->marks.successor.empty())
+      request.homes[home->marks.successor] = true;
     // An earlier home has older data, which is better than none.
     const std::vector<NodeName>& homes = homes_of(vacancy.index);
     const auto usable = std::ranges::find_if(homes, [&](const NodeName& home) {
@@ -208,19 +171,40 @@ Choice DataHomes::choose(const WorkloadSpec& spec, PlacementRequest request,
   return nodes.choose_for(spec, request);
 }
 
-void DataHomes::complete(const Placement* replaces, PlaceInstance& command) const {
+// Whether the home of a bound vacancy is still in use, or has data that `revision` may not know.
+bool DataHomes::is_closed_to(const Vacancy& vacancy, std::uint64_t revision) const {
+  return vacancy.predecessor != nullptr ||
+         (revision != 0 && revision != record_.revision && forbids_old_code(record_) &&
+          std::ranges::binary_search(record_.roll.has_run_as, UsedIndex{vacancy.index}));
+}
+
+std::optional<DataHomes::Vacancy> DataHomes::vacancy_on(const NodeName& node,
+                                                        const Placement* replaces,
+                                                        std::uint64_t revision) const {
   std::vector<Vacancy> wanted = vacancies_for(replaces);
   std::erase_if(wanted, [&](const Vacancy& one) {
-    return one.is_bound && (one.home != command.node || one.predecessor != nullptr);
+    return one.is_bound && (one.home != node || is_closed_to(one, revision));
   });
-  if (wanted.empty()) return;
-  const Vacancy& chosen = *std::ranges::min_element(wanted, {}, [&](const Vacancy& one) {
-    return std::pair(one.home != command.node,
-                     std::ranges::count(homes_of(one.index), command.node) == 0);
+  if (wanted.empty()) return std::nullopt;
+  return *std::ranges::min_element(wanted, {}, [&](const Vacancy& one) {
+    return std::pair(one.home != node, std::ranges::count(homes_of(one.index), node) == 0);
   });
-  command.index = chosen.index;
-  if (!chosen.home.empty() && chosen.home != command.node && is_replaced_at_home(record_))
-    command.reason += "; it starts without the data that it has on " + chosen.home;
+}
+
+// A lost one is in the way of an unbound vacancy only after an operator has given its node up.
+const Placement* DataHomes::predecessor(const Placement* replaces, const NodeName& node) const {
+  const std::optional<Vacancy> vacancy = vacancy_on(node, replaces, 0);
+  const bool waits = vacancy && vacancy->predecessor != nullptr && !vacancy->predecessor->lost &&
+                     class_of(record_.spec) == WorkloadClass::Local;
+  return waits ? vacancy->predecessor : nullptr;
+}
+
+void DataHomes::complete(const Placement* replaces, PlaceInstance& command) const {
+  const std::optional<Vacancy> chosen = vacancy_on(command.node, replaces, command.revision);
+  if (!chosen) return;
+  command.index = chosen->index;
+  if (!chosen->home.empty() && chosen->home != command.node && is_replaced_at_home(record_))
+    command.reason += "; it starts without the data that it has on " + chosen->home;
 }
 
 bool DataHomes::is_bound(const Placement& placement) const {
@@ -229,7 +213,7 @@ bool DataHomes::is_bound(const Placement& placement) const {
 }
 
 bool DataHomes::needs(const NodeName& node) const {
-  return is_replaced_at_home(record_) && !fails_over(record_.spec) &&
+  return is_replaced_at_home(record_) && !record_.spec.group &&
          std::ranges::any_of(homes_,
                              [&](const auto& home) { return home.second.front() == node; }) &&
          is_awaited(node, nullptr);
@@ -252,22 +236,10 @@ std::string DataHomes::why_nowhere_else() const {
       if (one->revision != record_.revision && stays(*one)) nodes.insert(one->node);
     }
   }
-  if (nodes.empty()) return "";
-  return "it keeps data on " + *nodes.begin() + (nodes.size() > 1 ? " and other nodes" : "") +
-         ", and starts nowhere else" +
-         (record_.spec.restart.when == RestartWhen::Never
-              ? ""
-              : "; for shared storage, set update.makeRoom: false");
-}
-
-WallTime DataHomes::changes_at() const {
-  Plan next;
-  for (const Vacancy& one : vacancies_) {
-    const NodeRecord* node = one.is_bound ? draft_.occupancy().node(one.home) : nullptr;
-    if (node != nullptr && may_be_booting(*node))
-      next.wake_at(draft_.since(node->since) + kLeftFor);
-  }
-  return next.again;
+  const NodeName absent = absent_home();
+  const NodeRecord* home =
+      nodes.empty() ? nullptr : draft_.occupancy().node(absent.empty() ? *nodes.begin() : absent);
+  return home == nullptr ? "" : waits_for_data_text(*home);
 }
 
 }  // namespace muster::failover

@@ -2,11 +2,13 @@
 //
 // Core; describes one moment of a plan. The "home" of an instance index is the node on which that
 // index has last been ready. An index is "vacant" if the workload needs it and no instance that
-// stays has it. A vacant index that is "bound" waits for its home, and starts nowhere else.
+// stays has it. A vacant index that is "bound" waits for its home, and starts nowhere else. A job
+// has a bound vacancy on each node that has the data of its volumes.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -26,6 +28,8 @@ class DataHomes {
                               const Placement* replaces) const;
   // Adds the homes to the request for the next instance.
   void restrict(const Placement* replaces, PlacementRequest& request) const;
+  // The instance that must end before the next one starts on `node`; null if there is none.
+  [[nodiscard]] const Placement* predecessor(const Placement* replaces, const NodeName& node) const;
   // Sets the index of the instance, and adds to the reason if it starts without its data.
   void complete(const Placement* replaces, PlaceInstance& command) const;
 
@@ -35,7 +39,6 @@ class DataHomes {
   [[nodiscard]] NodeName absent_home() const;
   // Explains why the next instance does not start on another node; empty if it may.
   [[nodiscard]] std::string why_nowhere_else() const;
-  [[nodiscard]] WallTime changes_at() const;  // when a node is no longer awaited; 0: never
 
  private:
   struct Vacancy {
@@ -45,15 +48,16 @@ class DataHomes {
     const Placement* predecessor = nullptr;  // has the index, and may still use the data
   };
 
-  void find_homes();
   void find_vacancies();
   [[nodiscard]] Vacancy vacancy_of(std::uint32_t index) const;
   [[nodiscard]] bool stays(const Placement& placement) const;
-  [[nodiscard]] bool may_be_booting(const NodeRecord& node) const;
   [[nodiscard]] bool is_awaited(const NodeName& home, const Placement* leaving) const;
   [[nodiscard]] const std::vector<NodeName>& homes_of(std::uint32_t index) const;
   [[nodiscard]] bool is_taken(const NodeName& home) const;
   [[nodiscard]] std::vector<Vacancy> vacancies_for(const Placement* replaces) const;
+  [[nodiscard]] std::optional<Vacancy> vacancy_on(const NodeName& node, const Placement* replaces,
+                                                  std::uint64_t revision) const;
+  [[nodiscard]] bool is_closed_to(const Vacancy& vacancy, std::uint64_t revision) const;
 
   const PlanDraft& draft_;
   const WorkloadRecord& record_;

@@ -39,10 +39,7 @@ bool PlacementHolds::is_lease_honoured(const Placement& placement) {
   const auto& lease_ends = draft_.context().lease_ends;
   if (!lease_ends || !placement.leased() || !draft_.nodes().has_lost(placement) || done(placement))
     return false;
-  const WallTime until = lease_ends(placement) - kSuccessorLead;
-  if (until <= draft_.now()) return false;
-  draft_.replan_at(until);
-  return true;
+  return draft_.is_before(lease_ends(placement) - kSuccessorLead);
 }
 
 // Pre: `placement` has failed or is lost.
@@ -50,6 +47,8 @@ std::string PlacementHolds::why_not_given_up(const WorkloadRecord& record,
                                              const Placement& placement) {
   if (is_lease_honoured(placement))
     return instance_text(placement) + " is out of reach, but its lease has not run out";
+  if (may_run_unfenced(placement) && !keeps_data(record.spec) && draft_.nodes().has_lost(placement))
+    return unfenced_holder_text(placement);
   if (placement.unconfirmed && !record.spec.job)
     return instance_text(placement) + ": " + kOutcomeLostInRestore;
   return "";
@@ -75,9 +74,7 @@ std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record,
 
 std::string PlacementHolds::why_flapping(const WorkloadRecord& record) {
   const Brakes& brakes = draft_.context().brakes;
-  const WallTime until = flapping_until(record.setbacks, brakes, draft_.now());
-  if (until <= draft_.now()) return "";
-  draft_.replan_at(until);
+  if (!draft_.is_before(flapping_until(record.setbacks, brakes, draft_.now()))) return "";
   return "its flap budget of " + std::to_string(brakes.flaps) + " within " +
          duration_text(brakes.flaps_within) +
          " is spent: it is not moved until that time is over, or `muster acknowledge workload " +
@@ -96,10 +93,7 @@ bool PlacementHolds::has_only_just_reported(const NodeName& node, Duration wait)
     if (record->second.state == NodeState::Left) reported = {};
     if (since <= draft_.now()) reported = std::max(reported, since);
   }
-  const WallTime until = reported + in_ms(wait);
-  if (until <= draft_.now()) return false;
-  draft_.replan_at(until);
-  return true;
+  return draft_.is_before(reported + in_ms(wait));
 }
 
 std::string PlacementHolds::why_not_succeeded(const Placement& holder, const NodeName& successor) {
@@ -119,9 +113,9 @@ std::string PlacementHolds::why_not_succeeded(const Placement& holder, const Nod
 std::string PlacementHolds::why_holder_is_awaited(const WorkloadRecord& record,
                                                   const Placement& successor) {
   if (!record.holder_unknown) return "";
-  const WallTime until = draft_.context().reports_by + in_ms(successor.lease);
-  if (until > draft_.now()) draft_.replan_at(until);
-  if (until <= draft_.now() && !has_only_just_reported(successor.node, successor.lease)) return "";
+  const WallTime until = draft_.context().reports_by(record.spec) + in_ms(successor.lease);
+  if (!draft_.is_before(until) && !has_only_just_reported(successor.node, successor.lease))
+    return "";
   return "the instance that was active before the restore may still report";
 }
 
@@ -160,7 +154,7 @@ bool PlacementHolds::serves(const WorkloadRecord& record) const {
   }
   const bool job = record.spec.restart.when != RestartWhen::Always;
   bool any = false;
-  for (const Placement* placement : draft_.occupancy().instances_of(record.spec.name)) {
+  for (const Placement* placement : draft_.placed()) {
     if (placement->wanted == Wanted::Stop ||
         (draft_.nodes().has_lost(*placement) && !done(*placement)))
       continue;
@@ -184,12 +178,12 @@ std::string PlacementHolds::why_pruned_is_awaited() {
         placement.status.phase == Phase::Stopped ||
         draft_.state().workloads.contains(placement.workload))
       continue;
-    const bool is_away = placement.lost || draft_.nodes().cut_off.contains(placement.node);
+    const bool is_away = (placement.lost || draft_.nodes().cut_off.contains(placement.node)) &&
+                         !may_run_unfenced(placement);
     const WallTime until = !is_away     ? draft_.now() + kLookAgain
                            : lease_ends ? lease_ends(placement)
                                         : WallTime{};
-    if (until <= draft_.now()) continue;
-    draft_.replan_at(until);
+    if (!draft_.is_before(until)) continue;
     return "it starts when " + instance_text(placement) + " of the deleted workload " +
            placement.workload + " has ended";
   }
@@ -204,9 +198,7 @@ std::string PlacementHolds::why_not_yet(const WorkloadRecord& record) {
   const auto is_of_it = [&](const Placement* placement) {
     return placement->revision == record.revision;
   };
-  const bool has_run =
-      record.after_met ||
-      std::ranges::any_of(draft_.occupancy().instances_of(record.spec.name), is_of_it);
+  const bool has_run = record.after_met || std::ranges::any_of(draft_.placed(), is_of_it);
   return why_not_yet(record.spec, has_run && !record.spec.job);
 }
 
@@ -239,9 +231,9 @@ std::string why_spared(const WorkloadRecord& record, const InstanceSets& instanc
       std::ranges::none_of(instances.current, is_chosen) &&
       std::ranges::none_of(instances.old, is_chosen))
     return instance_text(placement) + " is made active again";
-  const bool turns = std::any_of(
-      instances.current.begin(), instances.current.end(),
-      [](const auto* one) { return one->active && one->status.standing != Standing::Active; });
+  const bool turns = std::ranges::any_of(instances.current, [](const auto* one) {
+    return one->active && one->status.standing != Standing::Active;
+  });
   // The next member waits for the lease of an exclusive instance from before this became a group.
   if (!turns || is_failing(placement) || placement.exclusive) return "";
   return instance_text(placement) + " goes on until another is active";

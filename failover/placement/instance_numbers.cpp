@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/model/fitness.h"
-#include "failover/state/revisions.h"
 
 namespace muster::failover {
 
@@ -29,7 +28,7 @@ std::optional<std::uint32_t> next_index(const WorkloadRecord& record, const Plac
   }
   if (next.is_second && inherited) return inherited;
   // An instance that overlaps an old one gets the index whose data is on its node.
-  for (const Placement* one : keeps_data(record) ? placed : Placements()) {
+  for (const Placement* one : has_homes(record) ? placed : Placements()) {
     if (one->node == next.node && stays(*one) &&
         holders[one->index.value_or(0)] == Holder::OtherRevision)
       return one->index;
@@ -46,19 +45,6 @@ std::optional<std::uint32_t> next_index(const WorkloadRecord& record, const Plac
     if (index < record.replicas() && holders[index] == Holder::OtherRevision) return index;
   }
   return free;
-}
-
-bool stays_with_its_data(const WorkloadRecord& record, const Placement& placement) {
-  if (!keeps_data(spec_of(record, placement.revision))) return false;
-  return placement.was_ready ||
-         (placement.index &&
-          std::ranges::count(record.homes, IndexHome{placement.node, *placement.index}) != 0);
-}
-
-std::string why_stays_on_its_node(const WorkloadRecord& record, const Placement& placement) {
-  if (stays_with_its_data(record, placement)) return "it stays on its node, where it keeps data";
-  if (!stays_by_default(record, placement)) return "";
-  return std::string("it stays on its node, where it has been ready; ") + kUnreadyRemedy;
 }
 
 Placements sharing_an_index(const Placements& current) {

@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
@@ -19,13 +18,6 @@ namespace muster::failover {
 [[nodiscard]] std::optional<std::uint32_t> next_index(const WorkloadRecord& record,
                                                       const Placements& placed,
                                                       const PlaceInstance& next);
-
-// Whether the instance's index has been ready on its node and may have data there. No fault moves
-// such an instance to another node.
-[[nodiscard]] bool stays_with_its_data(const WorkloadRecord& record, const Placement& placement);
-// Returns why no fault of the instance moves it; empty if one may.
-[[nodiscard]] std::string why_stays_on_its_node(const WorkloadRecord& record,
-                                                const Placement& placement);
 
 // Returns one group of instances in `current` that share an index; empty if all are unique.
 [[nodiscard]] Placements sharing_an_index(const Placements& current);

@@ -4,23 +4,10 @@
 #include <iterator>
 #include <tuple>
 
-#include "base/model/fitness.h"
 #include "base/model/restart_escalation.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
-
-bool is_failing(const Placement& placement) {
-  return placement.status.phase == Phase::Backoff || cannot_start(placement.status) ||
-         (done(placement) && placement.status.failed);
-}
-
-bool keeps_crashing(const Placement& placement) {
-  const InstanceStatus& status = placement.status;
-  if (status.phase != Phase::Backoff) return is_failing(placement);
-  // After a good run, the restart does not wait.
-  return status.cannot_start || (status.restarts >= 2 && status.next_start > status.at);
-}
 
 bool SpecialCases::has_second(const Placement& first) const {
   return std::ranges::any_of(seconds,
@@ -28,15 +15,13 @@ bool SpecialCases::has_second(const Placement& first) const {
 }
 
 std::uint32_t InstanceSets::ready(const Placements& instances) {
-  return static_cast<std::uint32_t>(
-      std::count_if(instances.begin(), instances.end(),
-                    [](const Placement* p) { return p->status.phase == Phase::Ready; }));
+  return static_cast<std::uint32_t>(std::ranges::count_if(
+      instances, [](const Placement* p) { return p->status.phase == Phase::Ready; }));
 }
 
 std::uint32_t InstanceSets::proven() const {
-  return ready(current) +
-         static_cast<std::uint32_t>(std::count_if(
-             current.begin(), current.end(), [](const Placement* p) { return succeeded(*p); }));
+  return ready(current) + static_cast<std::uint32_t>(std::ranges::count_if(
+                              current, [](const Placement* p) { return succeeded(*p); }));
 }
 
 void classify_into(InstanceSets& instances, const Placement& placement,
@@ -105,32 +90,29 @@ bool stands_in(const WorkloadRecord& record, const Placement& placement) {
 Tally tally_of(const WorkloadRecord& record, const InstanceSets& instances,
                const SpecialCases& nodes) {
   Tally tally;
-  for (const Placements* some : {&instances.current, &instances.old, &instances.stopping}) {
-    for (const Placement* placement : *some) {
-      const bool fresh = is_new(record, *placement);
-      const bool ends = placement->wanted == Wanted::Stop;
-      tally.fresh += fresh;
-      tally.available += !ends && is_available(record, *placement);
-      const bool moves = some != &instances.current && nodes.moves(*placement);
-      // An instance that cannot start has nothing to hand over, so its successor need not overlap
-      // it.
-      if (!ends && (!moves || cannot_start(placement->status))) ++tally.all;
-      if (moves || ends) continue;
-      ++tally.staying;
-      if (fresh)
-        ++(placement->rollout_health == RolloutHealth::Healthy ? tally.healthy : tally.unproven);
-    }
+  for (const Placement* placement : instances.present()) {
+    const bool fresh = is_new(record, *placement);
+    const bool ends = placement->wanted == Wanted::Stop;
+    tally.fresh += fresh;
+    tally.available += !ends && is_available(record, *placement);
+    const bool moves =
+        nodes.moves(*placement) && !std::ranges::contains(instances.current, placement);
+    // An instance that cannot start has nothing to hand over, so its successor need not overlap
+    // it.
+    if (!ends && (!moves || cannot_start(placement->status))) ++tally.all;
+    if (moves || ends) continue;
+    ++tally.staying;
+    if (fresh)
+      ++(placement->rollout_health == RolloutHealth::Healthy ? tally.healthy : tally.unproven);
   }
   return tally;
 }
 
 const Placement* first_to_stop(const Placements& among, const std::set<InstanceId>& yielding) {
-  const auto rank = [&](const Placement* p) {
+  return std::ranges::min(among, {}, [&](const Placement* p) {
     return std::tuple(p->active, !is_failing(*p), !yielding.contains(p->instance),
                       p->status.phase == Phase::Ready, ~p->instance);
-  };
-  return *std::min_element(among.begin(), among.end(),
-                           [&](const auto* a, const auto* b) { return rank(a) < rank(b); });
+  });
 }
 
 const Placement* first_to_scale_down(const ClusterState& state, const Placements& among,

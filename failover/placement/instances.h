@@ -9,7 +9,9 @@
 #include <string>
 
 #include "base/model/cluster_state.h"
+#include "base/model/fitness.h"
 #include "base/model/instance_index.h"
+#include "base/model/policy.h"
 #include "failover/placement/occupancy.h"
 
 namespace muster::failover {
@@ -20,18 +22,17 @@ namespace muster::failover {
 [[nodiscard]] inline bool succeeded(const Placement& placement) {
   return done(placement) && !placement.status.failed;
 }
-[[nodiscard]] bool is_failing(const Placement& placement);
-// Whether it is failing for more than a single crash.
-[[nodiscard]] bool keeps_crashing(const Placement& placement);
 // Whether the instance should run and has passed its probes, so that stopping it may cost service.
 // To rely on an instance, ask serving_of() instead.
 [[nodiscard]] inline bool is_ready(const Placement& placement) {
   return placement.wanted == Wanted::Run && !placement.lost &&
          placement.status.phase == Phase::Ready;
 }
-[[nodiscard]] inline bool has_served(const Placement& placement) {
-  return placement.was_ready || placement.status.phase == Phase::Ready;
-}
+
+struct EndCause {
+  Cause cause = Cause::Unknown;
+  std::string detail;  // for people
+};
 
 // The few live nodes, and the instances, that the planners must treat specially. A node is
 // "vacated" if it is draining or leaving, and "cut off" if its agent is not registered with the
@@ -41,8 +42,7 @@ struct SpecialCases {
   std::set<NodeName> cut_off;
   // The following members describe the workload that is being planned.
   //
-  // Instances that must leave a node that is not vacated, with the reason.
-  std::map<InstanceId, std::string> displaced;
+  std::map<InstanceId, EndCause> displaced;  // must leave a node that is not vacated
   Choice returns_to;  // the node to which an exclusive instance goes back, even if it is draining
   std::map<InstanceId, InstanceId> seconds;  // each second instance -> its first (see Healer)
   std::set<InstanceId> hidden;               // one instance of each such pair
@@ -60,6 +60,11 @@ struct SpecialCases {
   }
 };
 
+[[nodiscard]] inline Placements joined(Placements first, const Placements& second) {
+  first.append_range(second);
+  return first;
+}
+
 // The instances of one workload, classified by their role in a plan. Points into the state.
 struct InstanceSets {
   Placements current;   // of the wanted revision
@@ -68,6 +73,8 @@ struct InstanceSets {
   Placements moving;    // given up on their node, to be placed elsewhere
   Placements lost;      // lost, but neither done nor ordered to stop
   std::set<InstanceId> replaced;  // instances whose work others have taken over
+  [[nodiscard]] Placements wanted() const { return joined(current, old); }
+  [[nodiscard]] Placements present() const { return joined(wanted(), stopping); }
   [[nodiscard]] static std::uint32_t ready(const Placements& instances);
   // Counts the instances of the wanted revision that are ready or have succeeded.
   [[nodiscard]] std::uint32_t proven() const;

@@ -37,8 +37,7 @@ struct PlacementRequest {
   // often listed node is preferred.
   std::vector<NodeName> given_up_on{};
   NodeName gone{};  // treat this node as failed
-  // The node of the previous instance. It is preferred among nodes that differ only in load.
-  NodeName last{};
+  NodeName last{};  // the node of an exclusive instance's predecessor
   bool with_grounds = false;
   std::uint64_t revision = 0;  // the revision whose instances are spread first; 0: the newest
   bool after_loss = false;     // replaces an instance of a failed node: see distrust_silent()

@@ -1,7 +1,7 @@
 // Finds the instance whose move evens out the load of the nodes.
 #include <algorithm>
 
-#include "base/model/fitness.h"
+#include "base/model/policy.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/occupancy.h"
 
@@ -67,9 +67,9 @@ class Occupancy::Balancing {
     if (!fresh || found == nodes_.state_.workloads.end()) return out;
     const WorkloadRecord& record = found->second;
     const WorkloadSpec& spec = record.spec;
-    if (spec.on_every_node || spec.restart.when != RestartWhen::Always || record.unmanaged ||
-        record.roll.open() || lease_of(spec) != Duration{0} || spec.strategy == Strategy::Binpack ||
-        is_replaced_at_home(spec)) {
+    if (!may_end(action_for(spec, Cause::Rebalanced)) || spec.restart.when != RestartWhen::Always ||
+        record.unmanaged || record.roll.open() || lease_of(spec) != Duration{0} ||
+        spec.strategy == Strategy::Binpack) {
       return out;
     }
     std::size_t ready = 0;

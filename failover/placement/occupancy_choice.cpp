@@ -78,7 +78,6 @@ class Occupancy::Choosing {
 
   Choice run() {
     if (!takes_preferred()) {
-      consider(request_.last);
       wins_ties_ = chosen_;
       if (!search_emptiest()) search_zones();
     }
@@ -267,9 +266,10 @@ class Occupancy::Choosing {
     if (load != nullptr && load->open) consider(*load);
   }
 
-  // A group places a member on its preferred node, unless that node has proved unreliable.
+  // A member goes to its group's preferred node, and an exclusive instance to the node of its
+  // predecessor, unless that node has proved unreliable.
   bool takes_preferred() {
-    if (spec_.group) consider(spec_.group->prefer);
+    consider(spec_.group ? spec_.group->prefer : request_.last);
     preferred_ = chosen_ != nullptr && !best_.silent && best_.given_up == 0 && !best_.flaps &&
                  !best_.last_resort && !best_.sick;
     return preferred_;
@@ -287,7 +287,7 @@ class Occupancy::Choosing {
       text += ", meets " + std::to_string(preferences - best_.unmet_preferences) + " of " +
               std::to_string(preferences) + " of affinity";
     }
-    if (preferred_) text += ", preferred by the group";
+    if (preferred_ && spec_.group) text += ", preferred by the group";
     if (node.name == request_.last) text += ", the last instance was there";
     if (!request_.homes.empty() && best_.from_home == 0) text += ", it has the data";
     if (!downloads_.empty() && !best_.must_download) text += ", it has downloaded the program";
@@ -300,7 +300,8 @@ class Occupancy::Choosing {
 
   // Pre: the node could take the instance.
   [[nodiscard]] std::string why_lower(const Load& load) const {
-    if (preferred_) return "the group prefers another";
+    if (preferred_)
+      return spec_.group ? "the group prefers another" : "the last instance was not there";
     const Score score = score_of(load);
     if (std::ranges::count(request_.excluded, load.node->info.name) != 0)
       return "it cannot prepare the start";

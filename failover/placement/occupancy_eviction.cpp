@@ -76,7 +76,7 @@ std::optional<Eviction> Occupancy::eviction_for(const WorkloadSpec& spec, std::s
       highest = std::max(highest, std::uint64_t{priority_of(*placement)} + 1);
       const auto record = state_.workloads.find(placement->workload);
       const bool stays_down =
-          record != state_.workloads.end() && is_replaced_at_home(record->second.spec);
+          record != state_.workloads.end() && is_replaced_at_home(record->second);
       costly += placement->leased() || stays_down ? 1U : 0U;
     }
     const Harm harm{is_unhealthy(*load.node), highest, victims->size(), costly, flaps(load)};

@@ -66,7 +66,9 @@ struct PlanContext {
   std::function<WallTime(const Placement&)> lease_ends{};
   // Returns when a node's agent registered, or now if it has not. If unset, all did so long ago.
   std::function<WallTime(const NodeName&)> registered_at{};
-  WallTime reports_by{};  // see LeaseTable::reports_by()
+  std::function<WallTime(const WorkloadSpec&)> reports_by = [](auto&) {
+    return WallTime{};
+  };  // see LeaseTable
   // See IsGone in failover/leases/promisers.h. If unset, no agent has reported an instance as gone.
   std::function<bool(const NodeName&, InstanceId)> is_gone{};
   // Returns a node's answer to Plan::preflights; nullopt if it has not answered yet. If unset,
@@ -78,8 +80,6 @@ struct PlanContext {
   std::function<std::string(const WorkloadRecord&)> why_canary_failed{};
   // Whether requests wait for the instance's first answer. May be unset.
   std::function<bool(const Placement&)> awaits_first_answer{};
-  // Whether a failed node was already missing when the coordinator's agent started. May be unset.
-  std::function<bool(const NodeName&)> is_unseen{};
   // How many workloads without an instance one plan examines; see Agenda::take().
   std::size_t idle_max = SIZE_MAX;
   // Once a plan has this many commands, or has cost as much work, new instances wait for the next

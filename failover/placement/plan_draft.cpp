@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/model/legacy_texts.h"
+#include "base/model/restart_escalation.h"
 #include "failover/placement/instance_numbers.h"
 #include "failover/state/commands.h"
 #include "failover/state/revisions.h"
@@ -56,7 +57,7 @@ void PlanDraft::complete(PlaceInstance& place) {
   // next_index() reads all instances, which would be quadratic in a large deployment.
   const Placements& placed = occupancy_.instances_of(place.workload);
   const bool appends = !place.index && place.replaces == 0 && &record == current_ &&
-                       !keeps_data(record) && placed.size() < record.replicas();
+                       !has_homes(record) && placed.size() < record.replicas();
   if (!place.index) {
     place.index = appends && has_no_gap_ ? static_cast<std::uint32_t>(placed.size())
                                          : next_index(record, placed, place);
@@ -107,13 +108,40 @@ bool PlanDraft::is_full(bool for_failover) const {
   return work / (for_failover ? 2 : 1) >= context_.commands_max;
 }
 
-void PlanDraft::stop(const Placement& placement, std::string why) {
-  decide(StopInstance{placement.instance, std::move(why)}, {&placement});
+bool PlanDraft::act(const Placement& placement, EndCause end) {
+  return may_end(action_for(before_.workloads.at(placement.workload).spec, end.cause)) &&
+         decide(StopInstance{placement.instance, std::move(end.detail), end.cause}, {&placement});
 }
 
-void PlanDraft::wait(const WorkloadRecord& record, std::string why) {
+EndCause PlanDraft::cause_of(const Placement& placement) const {
+  const WorkloadRecord& record = *current_;
+  const NodeRecord* node = occupancy_.node(placement.node);
+  if (nodes_.vacated.contains(placement.node)) {
+    return {absence_of(node, record.spec),
+            placement.node + (node->leaves() ? " is leaving" : " is draining")};
+  }
+  if (const auto found = nodes_.displaced.find(placement.instance); found != nodes_.displaced.end())
+    return found->second;
+  if (given_up(record, placement) == GivenUp::There) return {Cause::GivenUp, "it was given up"};
+  const Cause cause =
+      nodes_.has_lost(placement) && !done(placement) ? Cause::NodeLost : Cause::NewRevision;
+  return {cause, "revision " + std::to_string(record.revision) + " has replaced it"};
+}
+
+void PlanDraft::wait(std::string why) {
   unsettled_ = true;
-  out_.waits.emplace(record.spec.name, std::move(why));
+  out_.waits.emplace(current_->spec.name, std::move(why));
+}
+
+bool PlanDraft::waits(std::string why) {
+  if (why.empty()) return false;
+  wait(std::move(why));
+  return true;
+}
+
+bool PlanDraft::is_before(WallTime until) {
+  if (at_ < until) replan_at(until);
+  return at_ < until;
 }
 
 void PlanDraft::replan_at(WallTime at) {
@@ -122,25 +150,24 @@ void PlanDraft::replan_at(WallTime at) {
   if (at > at_) out_.wake_at(at);
 }
 
-const InstanceSets& PlanDraft::instances_of(const WorkloadRecord& record) {
-  if (!instances_) instances_ = classify(occupancy_.instances_of(record.spec.name), record, nodes_);
+const InstanceSets& PlanDraft::instances() {
+  if (!instances_) instances_ = classify(placed(), *current_, nodes_);
   return *instances_;
 }
 
 // Even if no rule has anything to do, an instance may still be starting or stopping.
-void PlanDraft::watch(const WorkloadRecord& record) {
-  if (out_.waits.contains(record.spec.name)) return;
-  const InstanceSets& instances = instances_of(record);
-  for (const Placement* placement : instances.current) {
-    if (placement->status.phase != Phase::Ready && !succeeded(*placement)) {
-      return wait(record, instance_status_text(*placement));
-    }
+void PlanDraft::watch() {
+  if (out_.waits.contains(current_->spec.name)) return;
+  for (const Placement* one : instances().current) {
+    if (one->status.phase != Phase::Ready && !succeeded(*one))
+      return wait(instance_status_text(*one));
   }
-  if (!instances.stopping.empty()) wait(record, instance_status_text(*instances.stopping.front()));
+  if (!instances().stopping.empty()) wait(instance_status_text(*instances().stopping.front()));
 }
 
-void PlanDraft::displace(const Placement& placement, std::string why) {
-  nodes_.displaced.emplace(placement.instance, std::move(why));
+void PlanDraft::displace(const Placement& placement, EndCause end) {
+  if (!may_end(action_for(current_->spec, end.cause))) return;
+  nodes_.displaced.emplace(placement.instance, std::move(end));
   instances_.reset();
 }
 
@@ -150,23 +177,23 @@ void PlanDraft::set_aside(const Placement& hidden, const Placement& second) {
   instances_.reset();
 }
 
-void PlanDraft::evict(const Placement& placement, std::string why) {
-  evicted_.emplace(placement.instance, std::move(why));
+void PlanDraft::evict(const Placement& placement, EndCause end) {
+  evicted_.emplace(placement.instance, std::move(end));
   affected_.push_back(placement.workload);
 }
 
-void PlanDraft::unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons) {
-  const std::string& name = record.spec.name;
+void PlanDraft::unplaceable(std::vector<std::string> reasons) {
+  const std::string& name = current_->spec.name;
   stuck_ = true;
-  wait(record, std::string(kNoNodeCanTakeIt));
+  wait(std::string(kNoNodeCanTakeIt));
   if (reasons.empty()) reasons.emplace_back("no node is registered");
   const auto known = scratch_.unplaceable.find(name);
   if (known != scratch_.unplaceable.end() && known->second == reasons) return;
   decide(MarkUnplaceable{name, std::move(reasons)});
 }
 
-void PlanDraft::placeable(const std::string& name) {
-  if (scratch_.unplaceable.contains(name)) decide(MarkUnplaceable{name, {}});
+void PlanDraft::placeable() {
+  if (is_unplaceable(current_->spec.name)) decide(MarkUnplaceable{current_->spec.name, {}});
 }
 
 WallTime PlanDraft::since(WallTime at) const {

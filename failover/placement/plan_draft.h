@@ -34,9 +34,13 @@ class PlanDraft {
   // `changes` has the current values of all instances that the command reads or changes. Returns
   // false if the state machine rejects the command.
   bool decide(CommandBody body, const Placements& changes = {});
-  void stop(const Placement& placement, std::string why);
-  void unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons);
-  void placeable(const std::string& name);
+  // Stops the instance now, unless the policy table keeps it for this cause. Returns whether it
+  // did.
+  bool act(const Placement& placement, EndCause end);
+  // Why an instance that is lost, given up, must move or has an earlier revision has to end.
+  [[nodiscard]] EndCause cause_of(const Placement& placement) const;
+  void unplaceable(std::vector<std::string> reasons);
+  void placeable();
   [[nodiscard]] bool is_unplaceable(const std::string& name) const {
     return scratch_.unplaceable.contains(name);
   }
@@ -46,28 +50,33 @@ class PlanDraft {
   // Returns the other workloads whose instances were changed by decisions for the current workload.
   [[nodiscard]] std::vector<std::string> take_affected() { return std::exchange(affected_, {}); }
   // Marks an instance to be moved for a higher priority. Its own workload is planned later.
-  void evict(const Placement& placement, std::string why);
-  [[nodiscard]] const std::map<InstanceId, std::string>& evicted() const { return evicted_; }
+  void evict(const Placement& placement, EndCause end);
+  [[nodiscard]] const std::map<InstanceId, EndCause>& evicted() const { return evicted_; }
   [[nodiscard]] Plan& plan() { return out_; }
   [[nodiscard]] bool is_full(bool for_failover) const;  // see PlanContext::commands_max
 
   // --- the current workload ---
   void begin_workload(const WorkloadRecord& record);
-  // Marks an instance that must leave its node. failover/placement/relocation.h calls this before
-  // the workload's first decision.
-  void displace(const Placement& placement, std::string why);
-  // Hides an instance from instances_of(). `hidden` is `second`, or the instance that it replaces.
+  [[nodiscard]] const WorkloadRecord& workload() const { return *current_; }
+  // Marks an instance that must leave its node, unless the policy table keeps it for this cause.
+  // failover/placement/relocation.h calls this before the workload's first decision.
+  void displace(const Placement& placement, EndCause end);
+  // Hides an instance from instances(). `hidden` is `second`, or the instance that it replaces.
   void set_aside(const Placement& hidden, const Placement& second);
   void return_to(Choice former) { nodes_.returns_to = std::move(former); }
   // Records, for the RolloutJudge, that a node cannot prepare the start of the newest revision.
   void note_refusal(StartFailure refusal) { refusal_ = std::move(refusal); }
   [[nodiscard]] const std::optional<StartFailure>& refusal() const { return refusal_; }
-  const InstanceSets& instances_of(const WorkloadRecord& record);  // valid until the next decision
-  // Records why the workload is not as wanted yet. Only the first reason is kept.
-  void wait(const WorkloadRecord& record, std::string why);
+  [[nodiscard]] const Placements& placed() const {
+    return occupancy_.instances_of(current_->spec.name);
+  }
+  const InstanceSets& instances();  // valid until the next decision
+  void wait(std::string why);   // why the workload is not as wanted yet; the first reason is kept
+  bool waits(std::string why);  // the same, unless `why` is empty; returns whether it waits
   // If an instance is starting or stopping, records that as the reason why the workload waits.
-  void watch(const WorkloadRecord& record);
+  void watch();
   void replan_at(WallTime at);
+  [[nodiscard]] bool is_before(WallTime until);  // if so, requests a new plan for that time
   void keep_on_agenda() { unsettled_ = true; }
   [[nodiscard]] bool is_unsettled() const { return unsettled_; }
   // Whether nothing was decided for the workload, and no new plan was requested for a later time.
@@ -89,7 +98,7 @@ class PlanDraft {
   SpecialCases nodes_;
   Plan out_;
   std::vector<std::string> affected_;
-  std::map<InstanceId, std::string> evicted_;
+  std::map<InstanceId, EndCause> evicted_;
   std::optional<StartFailure> refusal_;
   const WorkloadRecord* current_ = nullptr;
   std::optional<InstanceSets> instances_;

@@ -18,14 +18,13 @@ bool moves_first(PlanDraft& draft, PlacementHolds& holds, const Placement& victi
   const auto found = draft.state().workloads.find(victim.workload);
   if (found == draft.state().workloads.end() || !is_ready(victim)) return false;
   const WorkloadRecord& record = found->second;
-  if (record.spec.job || record.spec.on_every_node || lease_of(record.spec) != Duration{0} ||
-      record.roll.open() || is_replaced_at_home(record.spec))
+  if (action_for(record.spec, Cause::Preempted) != Action::Replace ||
+      lease_of(record.spec) != Duration{0} || record.roll.open())
     return false;
   for (const Placement* next : draft.occupancy().instances_of(victim.workload)) {
     if (next->replaces != victim.instance || next->wanted == Wanted::Stop) continue;
     const WallTime until = draft.since(next->placed_at) + kEvictionTimeout;
-    draft.replan_at(until);
-    return draft.now() < until && !is_ready(*next) && !is_failing(*next);
+    return draft.is_before(until) && !is_ready(*next) && !is_failing(*next);
   }
   const Choice choice = draft.occupancy().choose_for(record.spec, {.gone = victim.node});
   return !choice.node.empty() && !choice.last_resort && holds.why_no_move(victim).empty() &&
@@ -47,7 +46,7 @@ bool preempt(PlanDraft& draft, PlacementHolds& holds, const WorkloadRecord& reco
     if (home == request.homes.end()) return false;
     only = home->first;
   }
-  const InstanceSets& instances = draft.instances_of(record);
+  const InstanceSets& instances = draft.instances();
   // A workload that has lost instances cannot wait.
   const bool can_wait = std::ranges::all_of(instances.lost, [&](const Placement* placement) {
     return instances.replaced.contains(placement->instance);
@@ -67,22 +66,23 @@ bool preempt(PlanDraft& draft, PlacementHolds& holds, const WorkloadRecord& reco
   }
   if (!eviction && refusals.empty()) return false;
   if (!eviction) {
-    draft.unplaceable(record, std::move(refusals));
+    draft.unplaceable(std::move(refusals));
     return true;
   }
   if (found.state != Preparation::State::Ready) {
     if (found.state == Preparation::State::Asked) draft.occupancy().promise(spec, eviction->node);
-    draft.wait(record, "nothing makes room for it yet: " + found.why);
+    draft.wait("nothing makes room for it yet: " + found.why);
     return true;
   }
   for (const Placement* victim : eviction->victims) {
-    std::string why = "makes room for " + spec.name + ", which has the higher priority " +
-                      std::to_string(spec.priority);
+    EndCause end{Cause::Preempted, "makes room for " + spec.name +
+                                       ", which has the higher priority " +
+                                       std::to_string(spec.priority)};
     const bool moves = can_wait && moves_first(draft, holds, *victim);
-    moves ? draft.evict(*victim, std::move(why)) : draft.stop(*victim, std::move(why));
+    moves ? draft.evict(*victim, std::move(end)) : void(draft.act(*victim, std::move(end)));
   }
   draft.occupancy().promise(spec, eviction->node);
-  draft.wait(record, "the next instance needs the room of instances that end on " + eviction->node);
+  draft.wait("the next instance needs the room of instances that end on " + eviction->node);
   return true;
 }
 

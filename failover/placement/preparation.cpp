@@ -39,7 +39,10 @@ std::string why_kept_running(PlanDraft& draft, const WorkloadRecord& record, con
 
 std::optional<Revision> fallback_of(const ClusterState& state, const WorkloadRecord& record) {
   std::optional<Revision> stable = stable_of(state, record);
-  if (!stable || record.roll.rollback_to != 0) return std::nullopt;
+  const std::size_t indexes = record.spec.on_every_node ? 1 : record.replicas();
+  if (!stable || record.roll.rollback_to != 0 ||
+      (forbids_old_code(record) && record.roll.has_run_as.size() >= indexes))
+    return std::nullopt;
   const WorkloadSpec& spec = stable->spec;
   const bool same = runs_the_same(spec, record.spec) && same_contents(stable->pins, record.pins);
   if (same || spec.exclusive || spec.on_every_node != record.spec.on_every_node)

@@ -33,7 +33,7 @@ void plan_rebalance(PlanDraft& draft) {
         placement.wanted == Wanted::Stop)
       continue;
     if (is_failing(*next)) why = instance_status_text(*next);
-    if (!why.empty()) draft.stop(*next, "the move is called off");
+    if (!why.empty()) draft.act(*next, {Cause::Surplus, "the move is called off"});
   }
   if (!why.empty()) draft.decide(StepRebalance{.why = std::move(why)});
 }

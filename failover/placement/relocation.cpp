@@ -17,7 +17,7 @@ constexpr std::size_t kNodesTriedMax = 8;
 class Relocation {
  public:
   Relocation(PlanDraft& draft, const WorkloadRecord& record)
-      : draft_(draft), record_(record), all_(draft.occupancy().instances_of(record.spec.name)) {}
+      : draft_(draft), record_(record), all_(draft.placed()) {}
 
   void follow_orders();
   void leave_faulty_nodes();
@@ -39,7 +39,6 @@ class Relocation {
   [[nodiscard]] std::size_t count_unhindered() const;
   [[nodiscard]] bool has_tried_enough(std::uint64_t revision) const;
   [[nodiscard]] bool has_better_node(const Placement& placement) const;
-  [[nodiscard]] NodeName draining_node() const;
   void move_unstartable(const Placement& placement);
 
   PlanDraft& draft_;
@@ -52,9 +51,9 @@ void Relocation::follow_orders() {
     const NodeRecord* node = node_of(*placement);
     if (node == nullptr) continue;
     if (const auto why = why_displaced(*node, spec_of(record_, placement->revision))) {
-      draft_.displace(*placement, "it may not stay there: " + *why);
+      draft_.displace(*placement, {Cause::RuledOut, "it may not stay there: " + *why});
     } else if (!placement->moves_to.empty()) {
-      draft_.displace(*placement, "a rebalance moves it");
+      draft_.displace(*placement, {Cause::Rebalanced, "a rebalance moves it"});
     } else if (const auto evicted = draft_.evicted().find(placement->instance);
                evicted != draft_.evicted().end()) {
       draft_.displace(*placement, evicted->second);
@@ -102,17 +101,10 @@ bool Relocation::has_better_node(const Placement& placement) const {
           hindrance(placement, draft_.state().nodes.at(choice.node)) == nullptr);
 }
 
-// Returns a draining node that can take the instance back before its deadline.
-NodeName Relocation::draining_node() const {
-  for (const NodeName& name : draft_.nodes().vacated) {
-    if (takes_back(draft_, record_, name)) return name;
-  }
-  return {};
-}
-
 void Relocation::move_unstartable(const Placement& placement) {
-  if (const std::string why = why_stays_on_its_node(record_, placement); !why.empty())
-    return draft_.wait(record_, instance_status_text(placement) + "; " + why);
+  const Cause cause = unready_cause_of(record_, placement);
+  if (!may_end(action_for(record_.spec, cause)))
+    return draft_.wait(instance_status_text(placement) + "; " + why_left_alone(record_.spec));
   // RolloutJudge handles this, unless the rollout is paused and has no revision to fall back on.
   if (record_.roll.open() && is_new(record_, placement) &&
       (record_.roll.pause == Pause::No || fallback_of(draft_.state(), record_).has_value()))
@@ -126,17 +118,19 @@ void Relocation::move_unstartable(const Placement& placement) {
   if (moved != draft_.state().placements.end() && !moved->second.moves_to.empty()) return;
   if (!is_replaced(placement) &&
       (has_tried_enough(placement.revision) || !has_better_node(placement))) {
-    const NodeName former = record_.spec.exclusive ? draining_node() : "";
-    if (former.empty()) {
+    const auto former = std::ranges::find_if(draft_.nodes().vacated, [&](const NodeName& name) {
+      return record_.spec.exclusive && takes_back(draft_, record_, name);
+    });
+    if (former == draft_.nodes().vacated.end()) {
       const std::string failures = start_failures_text(record_, placement.revision);
-      if (!failures.empty()) draft_.wait(record_, "no node can start it: " + failures);
+      if (!failures.empty()) draft_.wait("no node can start it: " + failures);
       for (const StartFailure& one : record_.start_failures)
         draft_.replan_at(one.at + kStartFailureLifetime);
       return;
     }
-    draft_.return_to({former, former + " is draining, but no other node can start it"});
+    draft_.return_to({*former, *former + " is draining, but no other node can start it"});
   }
-  draft_.displace(placement, "its node cannot start it: " + placement.status.why);
+  draft_.displace(placement, {cause, "its node cannot start it: " + placement.status.why});
 }
 
 // Moves instances off nodes that cannot start them or that have a hindrance(). With a floating IP
@@ -157,13 +151,13 @@ void Relocation::leave_faulty_nodes() {
     if (cannot_start(placement->status)) {
       move_unstartable(*placement);
     } else if (fault != nullptr && is_replaced(*placement)) {
-      draft_.displace(*placement, fault->text);
+      draft_.displace(*placement, {Cause::NodeUnfit, fault->text});
     } else if (fault != nullptr && too_few) {
       draft_.keep_on_agenda();  // a suitable node may appear
       if (!has_better_node(*placement)) {
-        draft_.wait(record_, instance_text(*placement) + " stays, though " + fault->text);
+        draft_.wait(instance_text(*placement) + " stays, though " + fault->text);
       } else if (!placement->active || !has_standby) {
-        draft_.displace(*placement, fault->text);
+        draft_.displace(*placement, {Cause::NodeUnfit, fault->text});
         too_few = false;
       }
     }
@@ -181,14 +175,16 @@ void Relocation::give_room_back() {
       continue;
     const std::string other = draft_.occupancy().without(
         {placement}, [&] { return starved_for(draft_, record_.spec, placement->node); });
-    if (!other.empty())
-      return draft_.stop(*placement, "it does not start, and " + other + " needs its room");
+    if (other.empty()) continue;
+    draft_.act(*placement,
+               {Cause::Preempted, "it does not start, and " + other + " needs its room"});
+    return;
   }
 }
 
 // If all instances of a floating IP are on one node, no standby is left when that node fails.
 void Relocation::spread_standbys() {
-  const InstanceSets& instances = draft_.instances_of(record_);
+  const InstanceSets& instances = draft_.instances();
   const Placements& all = instances.current;
   // Continue a move in progress. Otherwise a successor that fails once would be stopped as surplus,
   // over and over.
@@ -196,7 +192,8 @@ void Relocation::spread_standbys() {
     const Placements crowded = crowded_standbys(all);
     const auto old = std::ranges::find(crowded, next->replaces, &Placement::instance);
     if (old != crowded.end() && (*old)->node != next->node)
-      return draft_.displace(**old, "it shares " + (*old)->node + " with another instance");
+      return draft_.displace(
+          **old, {Cause::NodeUnfit, "it shares " + (*old)->node + " with another instance"});
   }
   if (all.size() < 2 || all.size() != record_.replicas() || !instances.old.empty()) return;
   const NodeName node = all.front()->node;
@@ -206,7 +203,7 @@ void Relocation::spread_standbys() {
   if (other.node.empty() || other.node == node || other.last_resort ||
       draft_.context().silent.contains(other.node))
     return;
-  draft_.displace(*first_to_stop(all, {}), "all instances are on " + node);
+  draft_.displace(*first_to_stop(all, {}), {Cause::NodeUnfit, "all instances are on " + node});
 }
 
 }  // namespace
@@ -221,7 +218,7 @@ bool takes_back(const PlanDraft& draft, const WorkloadRecord& record, const Node
 
 const Placement* with_duplicate_index(PlanDraft& draft, const WorkloadRecord& record) {
   if (record.replicas() < 2 || record.roll.open()) return nullptr;
-  const InstanceSets& instances = draft.instances_of(record);
+  const InstanceSets& instances = draft.instances();
   if (instances.current.size() != record.replicas() || !instances.old.empty() ||
       !instances.stopping.empty() || InstanceSets::ready(instances.current) != record.replicas())
     return nullptr;
@@ -239,11 +236,9 @@ void find_displaced(PlanDraft& draft, const WorkloadRecord& record) {
   if (const Placement* twin = with_duplicate_index(draft, record)) {
     const Choice other = draft.occupancy().choose(record.spec);
     if (!other.node.empty() && !other.last_resort)
-      draft.displace(*twin, "another instance has the same index");
+      draft.displace(*twin, {Cause::Surplus, "another instance has the same index"});
   }
-  if (has_active(record.spec) && !record.roll.open() &&
-      !(has_data_volume(record.spec) && is_replaced_at_home(record.spec)))
-    relocation.spread_standbys();
+  if (has_active(record.spec) && !record.roll.open()) relocation.spread_standbys();
 }
 
 }  // namespace muster::failover

@@ -19,34 +19,33 @@ class RolloutJudge {
 
   // Call before instances are placed or stopped. Returns true if the workload's record has changed.
   // Further steps then wait for the next plan.
-  [[nodiscard]] bool judge(const WorkloadRecord& record);
+  [[nodiscard]] bool judge();
   // Evaluates PlanDraft::refusal(). Call after the workload's other decisions. Returns true if it
   // made a decision.
-  [[nodiscard]] bool judge_refusal(const WorkloadRecord& record);
-  void conclude(const WorkloadRecord& record);  // call after judge_refusal()
+  [[nodiscard]] bool judge_refusal();
+  void conclude();  // call after judge_refusal()
 
  private:
   // Skips `node`, which cannot start the revision, or fails the rollout if a node was skipped
   // before or no other node is left. An empty `node` means that no node can start the revision.
-  bool refuse(const WorkloadRecord& record, const NodeName& node, std::string why);
-  bool blame(const WorkloadRecord& record, const Placement& placement, std::string why);
-  [[nodiscard]] bool has_another_node(const WorkloadRecord& record, const NodeName& node) const;
-  [[nodiscard]] bool is_without_instances(const WorkloadRecord& record);
-  [[nodiscard]] std::string what_is_awaited(const WorkloadRecord& record, const Placements& fresh);
-  [[nodiscard]] bool judge_requests(const WorkloadRecord& record);
-  [[nodiscard]] bool judge_instances(const WorkloadRecord& record, const Placements& fresh);
-  [[nodiscard]] bool judge_members(const WorkloadRecord& record, const Placements& fresh);
-  [[nodiscard]] bool judge_gates(const WorkloadRecord& record, const Placements& fresh);
+  bool refuse(const NodeName& node, std::string why);
+  bool blame(const Placement& placement, std::string why);
+  [[nodiscard]] bool has_another_node(const NodeName& node) const;
+  [[nodiscard]] bool is_without_instances();
+  [[nodiscard]] std::string what_is_awaited(const Placements& fresh);
+  [[nodiscard]] bool judge_requests();
+  [[nodiscard]] bool judge_instances(const Placements& fresh);
+  [[nodiscard]] bool judge_members(const Placements& fresh);
+  [[nodiscard]] bool judge_gates(const Placements& fresh);
   // Returns true if an instance has become healthy for the first time.
-  [[nodiscard]] bool note_healthy(const WorkloadRecord& record, const Placements& fresh);
-  [[nodiscard]] std::string gate_without_data(const WorkloadRecord& record,
-                                              const Placement& placement) const;
-  bool step(const WorkloadRecord& record, RolloutStep step, std::string why = {},
-            NodeName node = {});
+  [[nodiscard]] bool note_healthy(const Placements& fresh);
+  [[nodiscard]] std::string gate_without_data(const Placement& placement) const;
+  bool step(RolloutStep step, std::string why = {}, NodeName node = {});
 
   PlanDraft& draft_;
   PlacementHolds& holds_;
   const RolloutLimits& limits_;
+  const WorkloadRecord& record_ = draft_.workload();
 };
 
 }  // namespace muster::failover

@@ -1,8 +1,8 @@
 // The rules of a rollout with surge: which instance is placed next, and which old one may stop.
 //
-// Pure functions from counts to a named step. SurgePlanner collects the counts and takes the steps.
-// A "repair" replaces a missing instance with one of the stable (last healthy) revision. A rollout
-// is "promoted" when it is past its canaries and not paused.
+// Pure functions from counts to a named step. RolloutPlanner collects the counts and takes the
+// steps. A "repair" replaces a missing instance with one of the stable (last healthy) revision. A
+// rollout is "promoted" when it is past its canaries and not paused.
 #pragma once
 
 #include <cstddef>

@@ -85,6 +85,7 @@ class Applying {
   Said operator()(const Activate& c);
   Said operator()(const SwitchOver& c);
   Said operator()(const SetPromisers& c);
+  Said operator()(const SetFencing& c);
   Said operator()(const MaintainNode& c);
   Said operator()(const ManageWorkload& c);
   Said operator()(const SetBrake& c);
@@ -165,6 +166,12 @@ class Applying {
   Said put_workload(const PutWorkload& c);
   Said put_check(const CheckSpec& spec);
   Said delete_check(const std::string& name);
+
+  // The only function that stops an instance. Its first cause stays. `placement` is in the state.
+  void end_instance(Placement& placement, Cause cause) const {
+    if (placement.wanted == Wanted::Run && state_.version >= kRelease0_13) placement.cause = cause;
+    placement.wanted = Wanted::Stop;
+  }
 
   // The context, for the functions that the commands call.
   [[nodiscard]] ClusterState& state() { return state_; }

@@ -107,6 +107,7 @@ Status check_comment(std::string_view what, std::string_view text, std::size_t m
 Result<Outcome> apply(ClusterState& state, std::uint64_t index, const Command& command) {
   state.index = std::max(state.index, index);
   if (state.version < kRelease0_11 && command.version >= kRelease0_11) assume_past_readiness(state);
+  if (state.version < kRelease0_13 && command.version >= kRelease0_13) declare_shared_data(state);
   state.version = std::max(state.version, command.version);
   if (!command.request.empty()) {
     if (const auto done = state.requests.find(command.request)) return answer_of(*done, command);

@@ -115,7 +115,8 @@ void note_release(Applying& applying, InstanceId instance, const InstanceStatus&
   for (const InstanceId id : called_off ? waiting : std::vector<InstanceId>()) {
     state.placements[id].active = false;
     if (state.placements[id].exclusive)
-      CHECK(applying(StopInstance{id, "onRelease has failed on " + holder.node}).has_value());
+      CHECK(applying(StopInstance{id, "onRelease has failed on " + holder.node, Cause::Surplus})
+                .has_value());
   }
 }
 
@@ -160,14 +161,15 @@ void count_move(Applying& applying, const Placement& placement) {
 }
 
 // Ensures that the only instance that may take the lease is the one with the highest fencing token.
-void stop_other_instances(Applying& applying, const Placement& placement) {
+void stop_other_instances(Applying& applying, const Placement& placement, Cause cause) {
   std::vector<InstanceId> others;
   for (const Placement* other : placements_of(applying.state(), placement.workload)) {
     if (other->wanted == Wanted::Run) others.push_back(other->instance);
   }
   for (const InstanceId id : others) {
     const Result<std::string> stopped = applying(StopInstance{
-        id, "it is exclusive, and instance " + std::to_string(placement.instance) + " follows it"});
+        id, "it is exclusive, and instance " + std::to_string(placement.instance) + " follows it",
+        cause});
     CHECK(stopped.has_value());
   }
 }
@@ -246,6 +248,13 @@ Applying::Said Applying::operator()(const SetPromisers& c) {
   if (found->second.token != c.token)
     return fail(Code::Conflict, about(found->second) + " has another token by now");
   state_.placements[c.instance].promisers = c.promisers;
+  return "recorded";
+}
+
+Applying::Said Applying::operator()(const SetFencing& c) {
+  Placement* placement = state_.placements.edit(c.instance);
+  if (placement == nullptr) return gone(c.instance);
+  if (placement->fencing.is_off() != c.is_off) ++placement->fencing.switches;
   return "recorded";
 }
 

@@ -19,7 +19,7 @@ void add_setback(const Applying& applying, Setbacks& setbacks, Setback setback);
 void count_move(Applying& applying, const Placement& placement);
 
 // Stops all instances of the workload but this exclusive one.
-void stop_other_instances(Applying& applying, const Placement& placement);
+void stop_other_instances(Applying& applying, const Placement& placement, Cause cause);
 // Records that earlier holders can no longer be active in failsafe mode. Called when the instance
 // is promoted under this fencing token.
 void end_earlier_failsafe(ClusterState& state, InstanceId instance, std::uint64_t token);

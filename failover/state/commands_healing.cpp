@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/data_location.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/model/legacy_texts.h"
@@ -26,6 +27,17 @@ StartTime next_start_time(const StartTime& known, const Placement& placement) {
   return {placement.revision, is_close ? known.ms : std::max(ms, known.ms / 2)};
 }
 
+// What counted as data before the key `data`.
+bool had_data(const WorkloadSpec& spec) {
+  return has_data_volume(spec) || !spec.unit.empty() || spec.group;
+}
+
+void add_home(std::vector<IndexHome>& homes, const IndexHome& home) {
+  std::erase(homes, home);
+  homes.push_back(home);
+  if (homes.size() > kIndexHomesMax) homes.erase(homes.begin());
+}
+
 // Records the instance's start time and node in its workload, because the instance's own record
 // will no longer show that it is ready. Returns false if the instance did not count as ready.
 bool remember_readiness(ClusterState& state, const Placement& placement, WallTime at) {
@@ -36,10 +48,11 @@ bool remember_readiness(ClusterState& state, const Placement& placement, WallTim
   const bool counts = counts_as_ready(spec, placement, at);
   // The successor needs the data of an instance that is stopped, however briefly that was ready.
   const bool is_0_12 = state.version >= kRelease0_12;
-  const bool has_data = keeps_data(spec) || (is_0_12 && keeps_data(record));
-  const bool leaves_data = is_0_12 && placement.wanted == Wanted::Stop && !placement.lost &&
-                           has_data &&
-                           (placement.was_ready || placement.status.phase == Phase::Ready);
+  const bool is_0_13 = state.version >= kRelease0_13;
+  const bool has_data =
+      is_0_13 ? has_homes(record) : had_data(spec) || (is_0_12 && had_data(record.spec));
+  const bool ends = placement.lost ? is_0_13 : is_0_12 && placement.wanted == Wanted::Stop;
+  const bool leaves_data = ends && has_data && has_served(placement);
   if (spec.job || (!counts && !leaves_data)) return false;
   const StartTime time = counts ? next_start_time(record.start_time, placement) : record.start_time;
   const IndexHome home{placement.node, placement.index.value_or(0)};
@@ -52,10 +65,7 @@ bool remember_readiness(ClusterState& state, const Placement& placement, WallTim
   if (time == record.start_time && !is_new_home) return true;
   WorkloadRecord& edited = state.workloads[placement.workload];
   edited.start_time = time;
-  if (!is_new_home) return true;
-  std::erase(edited.homes, home);
-  edited.homes.push_back(home);
-  if (edited.homes.size() > kIndexHomesMax) edited.homes.erase(edited.homes.begin());
+  if (is_new_home) add_home(edited.homes, home);
   return true;
 }
 
@@ -129,9 +139,51 @@ void assume_past_readiness(ClusterState& state) {
       [&](const Placement& placement) {
         const auto record = known.workloads.find(placement.workload);
         return record != known.workloads.end() && placement.status.phase != Phase::Pending &&
-               keeps_data(spec_of(record->second, placement.revision));
+               had_data(spec_of(record->second, placement.revision));
       },
       [](Placement& placement) { placement.was_ready = true; });
+}
+
+// Before the key `data`, `update.makeRoom: false` declared shared storage.
+void declare_shared_data(ClusterState& state) {
+  for (const auto workloads = state.workloads; const auto& [name, record] : workloads) {
+    if (had_data(record.spec) && !update_of(record.spec).make_room)
+      state.workloads[name].spec.data = DataKind::Shared;
+  }
+}
+
+void note_data_use(ClusterState& state, const Placement& placement) {
+  const auto found = std::as_const(state).workloads.find(placement.workload);
+  const InstanceStatus& status = placement.status;
+  const bool has_exited = status.phase == Phase::Backoff || status.phase == Phase::Done;
+  if (state.version < kRelease0_13 || found == state.workloads.end() ||
+      !keeps_data(found->second.spec) || (status.pid == 0 && (!has_exited || status.cannot_start)))
+    return;
+  const WorkloadRecord& record = found->second;
+  const IndexHome home{placement.node, placement.index.value_or(0)};
+  const std::vector<UsedIndex>& used = record.roll.has_run_as;
+  const auto at = std::ranges::lower_bound(used, UsedIndex{home.index}) - used.begin();
+  if (record.spec.job) {
+    if (!record.spec.on_every_node && (record.homes.empty() || record.homes.back() != home))
+      add_home(state.workloads[placement.workload].homes, home);
+  } else if (record.roll.open() && is_new(record, placement) && status.files.rejected == 0 &&
+             placement.turn == status.files.turn &&
+             !std::ranges::binary_search(used, UsedIndex{home.index})) {
+    std::vector<UsedIndex>& edited = state.workloads[placement.workload].roll.has_run_as;
+    edited.insert(edited.begin() + at, UsedIndex{home.index});
+  }
+}
+
+void remember_deleted_data(ClusterState& state, const WorkloadRecord& record) {
+  if (state.version < kRelease0_13 || !keeps_data(record.spec)) return;
+  DeletedData left{present_homes(state, record), volume_sources(record.spec), state.index};
+  if (left.homes.empty()) return;
+  std::ranges::sort(left.homes, std::greater(), &IndexHome::index);
+  state.deleted_data.put(record.spec.name, std::move(left));
+  const auto& all = state.deleted_data;
+  if (all.size() <= kDeletedDataMax) return;
+  const auto oldest = std::ranges::min_element(all, {}, [](auto& one) { return one.second.index; });
+  state.deleted_data.erase(std::string(oldest->first));
 }
 
 void note_placed(ClusterState& state, Placement& placement) {
@@ -180,7 +232,16 @@ void open_second_try(ClusterState& state, Placement& second, bool proven, WallTi
     state.second_tries.erase(InstanceId{known.second_tries.begin()->first});
 }
 
-void fail_second_try(ClusterState& state, Placement& stopped) {
+// The successor of a failed start avoids its node. An exclusive one is a try that may yet fail.
+void note_stopped(ClusterState& state, Placement& stopped, WallTime at) {
+  const auto is_here = [&](const StartFailure& one) {
+    return one.node == stopped.node && one.revision == stopped.revision && is_recent(one, at);
+  };
+  if (stopped.cause == Cause::StartFailed && !stopped.exclusive) {
+    std::vector<StartFailure>& failures = state.workloads[stopped.workload].start_failures;
+    if (std::ranges::none_of(failures, is_here))
+      add_start_failure(failures, {stopped.node, stopped.revision, at, trouble_of(stopped.status)});
+  }
   if (!std::exchange(stopped.is_second, false)) return;
   if (SecondTry* tried = state.second_tries.edit(stopped.instance))
     tried->outcome = SecondTry::Outcome::Failed;

@@ -142,7 +142,8 @@ void end_task(Applying& applying, const WorkloadSpec& spec, JobRun& run, const T
       return;
     // A lost attempt that has begun, and that nothing repeats, may still finish its work.
     if (result.end != TaskEnd::Lost || !last || placement->status.pid == 0)
-      placement->wanted = Wanted::Stop;
+      applying.end_instance(*placement,
+                            result.end == TaskEnd::Lost ? Cause::NodeLost : Cause::RunEnded);
     ++run.attempts;
     run.instance = result.instance;
     task->failed_on.push_back(placement->node);

@@ -143,7 +143,7 @@ Applying::Said Applying::operator()(const Rebalance& c) {
         !moving->second.lost) {
       state_.placements.edit_if(
           [id = moving->first](const Placement& one) { return one.replaces == id; },
-          [](Placement& replacement) { replacement.wanted = Wanted::Stop; });
+          [this](Placement& replacement) { end_instance(replacement, Cause::Surplus); });
     }
     return end_rebalance(*this, "rebalance-ended.stopped", "", false) + actor_text(by_);
   }

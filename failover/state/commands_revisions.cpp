@@ -155,11 +155,13 @@ Applying::Said Applying::operator()(const StepRollout& c) {
       if (state_.version >= kRelease0_11) roll.progress_at = at_;
       return c.node + " is passed over";
     case RolloutStep::Extend: roll.progress_at = at_; return "its deadline is extended";
+    case RolloutStep::Halt: return pause_rollout(*this, record, Pause::Failed, c.why);
     case RolloutStep::Fail: break;
     case RolloutStep::Finish: {
       // Without any instance, the revision has not been shown to work.
       roll.stage = record.replicas() == 0 && !record.spec.on_every_node ? Stage::None : Stage::Done;
       roll.pause = Pause::No;
+      roll.has_run_as.clear();
       std::string text =
           events_.announce("rollout-done", {"workload", c.workload},
                            {{"revision", std::to_string(record.revision)}, {"remark", c.why}});

@@ -3,6 +3,7 @@
 
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
+#include "base/model/policy.h"
 #include "base/model/restart_escalation.h"
 #include "base/problem.h"
 #include "base/quantity.h"
@@ -127,13 +128,14 @@ void note_kill(EventWriter& events, const Placement& placement, const InstanceSt
 // Where the copy before was given up, the new one knows, too. One that was given up is moved by
 // this very command: nobody can do it a second time.
 // Returns true if the one that it replaces was given up.
-bool take_over(ClusterState& state, Placement& placement) {
+bool take_over(Applying& applying, Placement& placement) {
+  ClusterState& state = applying.state();
   Placement* before = state.placements.edit(placement.replaces);
   if (before == nullptr || before->revision != placement.revision) return false;
   placement.given_up_on = before->given_up_on;
   if (given_up(state, *before) != GivenUp::There) return false;
   placement.given_up_on.push_back(before->node);
-  before->wanted = Wanted::Stop;
+  applying.end_instance(*before, Cause::GivenUp);
   return true;
 }
 
@@ -196,6 +198,10 @@ Applying::Said Applying::put_workload(const PutWorkload& c) {
     return text;
   }
   assign_service_ip(state_, record, c.spec);
+  if (const auto left = state_.deleted_data.find(c.spec.name); left != state_.deleted_data.end()) {
+    record.homes = left->second.homes;
+    state_.deleted_data.erase(c.spec.name);
+  }
   std::string text = events_.announce(
       fresh ? "workload-applied.created" : "workload-applied", {"workload", c.spec.name},
       {{"revision", std::to_string(fresh ? 1 : record.revision + 1)}, {"comment", c.comment}});
@@ -234,6 +240,7 @@ Applying::Said Applying::operator()(const StopWorkload& c) {
     return tl::unexpected(ok.error());
   const bool awaits = awaits_release(record->second.spec, state_.version);
   release_service_ip(state_, record->second);
+  remember_deleted_data(state_, record->second);
   state_.workloads.erase(c.name);
   state_.unplaceable.erase(c.name);
   state_.revisions.erase(c.name);
@@ -241,7 +248,7 @@ Applying::Said Applying::operator()(const StopWorkload& c) {
   state_.outages.erase(c.name);
   edit_placements(state_, placements_of(state_, c.name), [&](Placement& placement) {
     if (c.keep && placement.wanted == Wanted::Run) placement.released = true;
-    placement.wanted = Wanted::Stop;
+    end_instance(placement, Cause::Deleted);
     placement.hands_over =
         awaits && (state_.version < kRelease0_13 ||
                    placement.lease != Duration{0});  // the workload may be applied again
@@ -304,7 +311,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
       fit_of(placement, record.spec, record.pins) == Fit::InTurn) {
     placement.revision = record.revision;
   }
-  const bool was_given_up = take_over(state_, placement);
+  const bool was_given_up = take_over(*this, placement);
   note_placed(state_, placement);
   if (c.is_second) open_second_try(state_, placement, c.proven, at_);
   events_.add("placed", placement,
@@ -312,7 +319,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
                {"replaces", c.replaces == 0 ? "" : std::to_string(c.replaces)},
                {"replaced_gave_up", was_given_up ? "true" : ""}},
               c.grounds);
-  if (placement.exclusive) stop_other_instances(*this, placement);
+  if (placement.exclusive) stop_other_instances(*this, placement, c.cause);
   if (interim::counts_setbacks(version_)) count_move(*this, placement);
   const bool meets_after = !stable && !spec.after.empty() && !record.after_met;
   insert_placement(state_, std::move(placement));
@@ -329,17 +336,21 @@ Applying::Said Applying::operator()(const StopInstance& c) {
   if (found->second.wanted == Wanted::Stop) return "instance is being stopped already";
   count_attempt(*this, c.instance, c.reason);
   Placement& placement = state_.placements[c.instance];
-  placement.wanted = Wanted::Stop;
+  end_instance(placement, c.cause);
   if (placement.exclusive) placement.hands_over = is_planned_move(state_, placement);
-  fail_second_try(state_, placement);
-  return events_.announce("instance-stopping", placement, {{"reason", c.reason}});
+  note_stopped(state_, placement, at_);
+  return events_.announce("instance-stopping", placement,
+                          {{"reason", c.reason}, {"cause", to_text(placement.cause)}});
 }
 
 Applying::Said Applying::operator()(const ForgetInstance& c) {
   const auto found = state_.placements.find(c.instance);
   if (found == state_.placements.end()) return gone(c.instance);
   const std::string workload = found->second.workload;
-  std::string text = events_.announce("instance-stopped", found->second, {{"reason", c.reason}});
+  const Cause cause = found->second.wanted == Wanted::Stop ? found->second.cause
+                                                           : cause_of_loss(state_, found->second);
+  std::string text = events_.announce("instance-stopped", found->second,
+                                      {{"reason", c.reason}, {"cause", to_text(cause)}});
   count_attempt(*this, c.instance, c.reason);
   note_forgotten(state_, c.instance, at_);
   erase_placement(state_, c.instance);
@@ -373,6 +384,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     if (keeps_revisions()) time_readiness(placement, status, at_);
     const InstanceStatus before = std::exchange(placement.status, status);
     if (keeps_conditions()) note_start(state_, placement, at_);
+    note_data_use(state_, placement);
     permit_start(placement);
     pin_image_build(state_, placement);
     note_kill(events_, placement, before);

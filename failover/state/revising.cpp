@@ -98,7 +98,9 @@ void start_rollout(Applying& applying, WorkloadRecord& record, const RevisionCha
   ClusterState& state = applying.state();
   const WorkloadSpec& spec = record.spec;
   const bool was_open = record.roll.open();
+  std::vector<UsedIndex> used = std::move(record.roll.has_run_as);
   record.roll = {.rollback_to = change.like, .why = change.why};
+  if (was_open && !returns && change.like == 0) record.roll.has_run_as = std::move(used);
   if (record.revision == 1 || runs_once(spec)) return;
   const auto is_behind = [&](const Placement& placement) {
     const bool given_up = placement.status.phase == Phase::Done && placement.status.failed;
@@ -292,7 +294,7 @@ std::string resume_rollout(Applying& applying, WorkloadRecord& record) {
     placement.restarts_before = placement.setbacks();
     placement.failed_promotions = 0;
     const bool over = placement.status.failed || placement.status.phase == Phase::Refused;
-    if (over && is_new(record, placement)) placement.wanted = Wanted::Stop;
+    if (over && is_new(record, placement)) applying.end_instance(placement, Cause::RevisionFailed);
   });
   return applying.events().announce("rollout-resumed", {"workload", record.spec.name},
                                     {{"revision", std::to_string(record.revision)}});

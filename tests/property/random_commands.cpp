@@ -66,6 +66,8 @@ CommandBody RandomCommands::next(const ClusterState& state, WallTime now) {
   if (state.brake && rng_.chance(50)) return ReleaseBrake{};
   if (state.silences.contains("nights") && rng_.chance(15))
     return MoveSilence{"nights", now_ + hours(1), now_ + hours(2)};
+  if (!state.placements.empty() && rng_.chance(1))
+    return SetFencing{state.placements.begin()->first, rng_.chance(50)};
   if (!state.kv.empty() && rng_.chance(2)) return DeleteKey{state.kv.begin()->first};
   if (!state.authorities.empty() && rng_.chance(3))
     return RetireAuthority{state.authorities.begin()->first};

@@ -49,6 +49,7 @@ void RandomCommands::add_placement_rules(WorkloadSpec& spec) {
   if (wants(20) && wants(21)) spec.affinity = {{"workload", true, workload()}};
   if (wants(22) && wants(23)) spec.after = {workload()};
   if (wants(24) && wants(25)) spec.host_volumes = {"data"};
+  if (rng_.chance(30)) spec.data = static_cast<DataKind>(below(3));
   if (wants(26)) spec.tolerations = {{"gpu"}};
   if (wants(27) && !spec.on_every_node) spec.strategy = Strategy::Binpack;
   if (wants(28) && !spec.on_every_node) spec.on_return = static_cast<OnReturn>(below(4));
@@ -59,7 +60,7 @@ void RandomCommands::add_update_rules(WorkloadSpec& spec) {
   UpdateSpec& update = spec.update.emplace();
   update.min_ready = std::chrono::seconds(below(3));
   update.deadline = std::chrono::seconds(rng_.chance(50) ? 60 : 600);
-  update.on_failure = static_cast<OnFailure>(below(2));
+  if (rng_.chance(60)) update.on_failure = static_cast<OnFailure>(below(2));
   if (spec.exclusive) return;
   update.canary = below(3);
   if (update.canary != 0 && rng_.chance(25)) update.promote = Promotion::Manual;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/model/policy.h"
 #include "failover/leases/lease.h"
 #include "failover/state/commands.h"
 
@@ -49,7 +50,8 @@ bool CommandBatch::is_too_early(const CommandBody& body) {
   // ForgetInstance may come from a registration, which is processed only once. So mark the instance
   // as stopped, and a later plan forgets it.
   InstanceStatus ended = placement->second.status;
-  if (placement->second.wanted == Wanted::Run) add(StopInstance{forget->instance, forget->reason});
+  if (placement->second.wanted == Wanted::Run)
+    add(StopInstance{forget->instance, forget->reason, cause_of_loss(scratch_, placement->second)});
   if (ended.phase == Phase::Stopped || ended.phase == Phase::Done) return true;
   ended.phase = Phase::Stopped;
   ended.standing = Standing::Standby;

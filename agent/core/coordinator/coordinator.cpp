@@ -267,7 +267,10 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
             const AgentSession* agent = sessions_.of_node(node);
             return wall_at(agent != nullptr ? agent->registered_at : now);
           },
-      .reports_by = wall_at(term_->granting->table().reports_by()),
+      .reports_by =
+          [&](const WorkloadSpec& spec) {
+            return wall_at(term_->granting->table().reports_by(batch.scratch(), spec));
+          },
       .is_gone =
           [&](const NodeName& node, InstanceId instance) {
             return sessions_.is_gone(batch.scratch(), node, instance);
@@ -285,7 +288,6 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
           },
       .awaits_first_answer =
           [&](const Placement& one) { return term_->clients.traffic().awaits_first_answer(one); },
-      .is_unseen = [&](const NodeName& node) { return verdicts_.is_unseen(node); },
       .idle_max = std::min(kIdleWorkloadsMax, kIdlePairsMax / (nodes_ + 1)),
       .commands_max = kPlannedCommandsMax,
       .on_workload = options_.abort_recorder.set_workload};

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "agent/core/coordinator/agent_pacing.h"
+#include "base/model/data_location.h"
+#include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "failover/leases/promisers.h"
 #include "identity/joining.h"
@@ -28,6 +30,11 @@ constexpr Duration kTimeToRegister = std::chrono::seconds(2);  // with a new coo
 // of its node. The batch changes the state, so another batch follows with the rest.
 constexpr std::size_t kVerdictsPerBatch = 250;
 
+bool has_unfenced_instance(const ClusterState& state, const NodeName& node) {
+  return std::ranges::any_of(placements_on(state, node),
+                             [](const Placement* one) { return may_run_unfenced(*one); });
+}
+
 }  // namespace
 
 void FailureVerdicts::on_sighting(const NodeName& node, const Sighting& sighting) {
@@ -51,13 +58,7 @@ bool FailureVerdicts::is_settled(const ClusterState& state, const NodeName& node
 
 void FailureVerdicts::follow(const ClusterState& state) {
   state.nodes.changes_since(nodes_, [&](const auto* was, const auto* is) {
-    const NodeName& node = (is != nullptr ? is : was)->first;
-    watched_.insert(node);
-    if (is == nullptr || is->second.state != NodeState::Failed) {
-      failed_unseen_.erase(node);
-    } else if (!sightings_.contains(node)) {
-      failed_unseen_.insert(node);
-    }
+    watched_.insert((is != nullptr ? is : was)->first);
   });
   nodes_ = state.nodes;
   std::erase_if(watched_, [&](const NodeName& node) {
@@ -235,7 +236,8 @@ std::vector<NodeName> FailureVerdicts::forgettable(const ClusterState& state, Wa
   for (const auto& [name, record] : state.nodes) {
     const bool dead = record.state != NodeState::Alive && !state.masters.contains(name);
     if (!dead || wall - record.since < options_.forget_after) continue;
-    if (!has_operator_settings(state, record) && !failover::has_possible_holder(state, name))
+    if (!has_operator_settings(state, record) && !failover::has_possible_holder(state, name) &&
+        !has_local_data(state, name) && !has_unfenced_instance(state, name))
       names.push_back(name);
   }
   return names;

@@ -59,10 +59,6 @@ class FailureVerdicts {
   [[nodiscard]] const std::set<NodeName>& suspected() const { return suspects_; }
   [[nodiscard]] std::set<NodeName> unheard() const;  // live nodes without a registered agent
   [[nodiscard]] std::set<NodeName> silent(Instant now) const;  // nodes with overdue heartbeats
-  // True if this agent had not seen the node since its own start when the node was declared failed.
-  [[nodiscard]] bool is_unseen(const NodeName& node) const {
-    return failed_unseen_.contains(node) || !sightings_.contains(node);
-  }
   // The number of nodes that each batch examines.
   [[nodiscard]] std::size_t watched() const { return watched_.size(); }
 
@@ -100,7 +96,6 @@ class FailureVerdicts {
   std::set<NodeName> suspects_;         // nodes that membership suspects
   Instant failures_since_ = kNever;     // since when failures have been pending without a break
   std::set<NodeName> doubted_;          // not seen alive since quorum_back_
-  std::set<NodeName> failed_unseen_;    // until they have registered, which follows a sighting
   Instant quorum_back_{};
   Instant grace_until_{};
   // Since when a node is registered although membership considers it failed.

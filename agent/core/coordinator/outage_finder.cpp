@@ -30,7 +30,7 @@ std::string cause_on(const Placement& instance, const std::string& why) {
 }
 
 bool shows_failure(const Placement& instance) {
-  return failover::is_failing(instance) || !instance.status.probe.empty();
+  return is_failing(instance) || !instance.status.probe.empty();
 }
 
 bool is_stopped_in_order(const ClusterState& state, const Placement& instance) {

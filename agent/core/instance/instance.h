@@ -211,6 +211,9 @@ class Instance {
 
   // instance_failover.cpp
   [[nodiscard]] std::string why_no_lease() const;
+  [[nodiscard]] bool needs_masters_back() const {  // Pre: it has a lease
+    return context_.masters_have_left && !lease_->is_unfenced();
+  }
   [[nodiscard]] failover::WorkloadLease::Needs needs() const;
   void align(Instant now);
   void adopt_lease(const std::optional<failover::ResumedGuard>& guard, bool may_be_active,

@@ -43,6 +43,9 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
     follow_image(now);
   }
   if (lease_) lease_->on_assignment(assignment);
+  // The next agent must know whether it may go on without a coordinator.
+  if (std::exchange(assignment_.fencing, assignment.fencing) != assignment.fencing && !over())
+    save();
   // With takeover, the instance needs its peers after a reboot, so changes to them are stored.
   const bool advertises = spec().without_quorum == WithoutQuorum::Takeover;
   if (std::exchange(assignment_.peers, assignment.peers) != assignment.peers && advertises &&
@@ -169,8 +172,9 @@ void Instance::align(Instant now) {
 void Instance::handle_lease(Instant now) {
   if (!lease_) return;
   lease_->renew_locally(is_up(), now);
+  if (saves_ == 0 && !unsaved()) lease_->confirm_fencing(now);
   // A paused process could only be killed, so use the rest of the lease for a clean stop.
-  if (context_.masters_have_left && spec().exclusive && is_up() && lease_->term().held(now))
+  if (needs_masters_back() && spec().exclusive && is_up() && lease_->term().held(now))
     fence(now, "most of the masters were shut down");
   if (!lease_->term().held(now) && !pause(now)) {
     if (hooks_.is_held()) demote(now);  // its promote hook has not begun, so it is still a standby

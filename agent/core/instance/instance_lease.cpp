@@ -26,10 +26,12 @@ InstanceLease::InstanceLease(InstanceContext& context, const rpc::Assignment& as
       demote_(context, assignment, environment) {
   if (assignment.spec.without_quorum == WithoutQuorum::Takeover)
     takeover_.emplace(assignment.instance, lease_of(assignment.spec));
+  status_.fencing = assignment.fencing;
 }
 
 void InstanceLease::adopt(const std::optional<failover::ResumedGuard>& guard) {
-  if (assignment_.spec.exclusive || assignment_.active) hooks_.adopt();
+  has_held_ = assignment_.spec.exclusive || assignment_.active;
+  if (has_held_) hooks_.adopt();
   if (!guard) return;
   lease_.resume(*guard);
   if (may_use_failsafe(assignment_.spec))
@@ -40,6 +42,7 @@ void InstanceLease::adopt(const std::optional<failover::ResumedGuard>& guard) {
 void InstanceLease::on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
   const std::uint64_t before = lease_.token();
   lease_.on_answer(answer, sent_at, now);
+  has_held_ = !answer.taken && (has_held_ || lease_.held(now));
   if (before != 0 && lease_.token() > before) hooks_.acquire_again();
 }
 
@@ -65,7 +68,23 @@ void InstanceLease::on(const gossip::LeaseMessage& message, bool promoted, Insta
   }
 }
 
+// A coordinator that answers renews the lease before this time.
+Instant InstanceLease::renews_itself_at() const {
+  if (!is_unfenced() || is_paused() || lease_.lapses()) return kNever;
+  return std::max(lease_.ends(), context_.started) - lease_of(assignment_.spec) / 2;
+}
+
+// A lease that the instance has renewed itself may outlast the coordinator's.
+void InstanceLease::confirm_fencing(Instant now) {
+  if (status_.fencing == assignment_.fencing ||
+      (!assignment_.fencing.is_off() && lease_.held(now) && !lease_.rests_on_coordinator()))
+    return;
+  status_.fencing = assignment_.fencing;
+  context_.effects.emplace_back(StatusChanged{status_, assignment_.spec.name, true});
+}
+
 void InstanceLease::renew_locally(bool serves, Instant now) {
+  if (now >= renews_itself_at()) lease_.renew_alone(now);
   if (takeover_) {
     const bool ready =
         serves && status_.phase == Phase::Ready && status_.standing != Standing::Unfit;
@@ -101,6 +120,8 @@ void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, I
   demote_.follow(!promoted || lease_.lapses(), status_.phase == Phase::Ready,
                  lease_.held(now) && has_no_rival && is_awaited, now);
   const std::ptrdiff_t after_hooks = std::ssize(effects);
+  has_held_ = has_held_ && needs.lease;
+  needs.processes = needs.processes && (!is_unfenced() || lease_.paused() || lease_.lapses());
   needs.frozen = is_frozen();
   needs.hook = hooks_.running() || demote_.runs_under_lease();
   if (needs.hook) needs.pause = Duration{0};
@@ -180,8 +201,9 @@ std::optional<AddressChanged> InstanceLease::address() const {
 }
 
 Instant InstanceLease::deadline() const {
-  return std::min({lease_.deadline(), failsafe_.deadline(), hooks_.deadline(), demote_.deadline(),
-                   notice_.deadline(), takeover_ ? takeover_->deadline() : kNever,
+  return std::min({renews_itself_at(), lease_.deadline(), failsafe_.deadline(), hooks_.deadline(),
+                   demote_.deadline(), notice_.deadline(),
+                   takeover_ ? takeover_->deadline() : kNever,
                    lease_.paused() ? kNever : thaw_by_});
 }
 

@@ -41,6 +41,10 @@ class InstanceLease {
   // Renews the lease without the coordinator, if that is allowed and due. `serves` is true if the
   // process runs and is not being stopped.
   void renew_locally(bool serves, Instant now);
+  // Whether the instance goes on without a coordinator, because nothing could succeed it.
+  [[nodiscard]] bool is_unfenced() const { return assignment_.fencing.is_off() && has_held_; }
+  // Reports Assignment::fencing as followed once that is true. Pre: the assignment is stored.
+  void confirm_fencing(Instant now);
   // See WorkloadLease::align(). `promoted` is true if the instance is active, or may be.
   void align(failover::WorkloadLease::Needs needs, bool promoted, Instant now);
   [[nodiscard]] Instant deadline() const;
@@ -69,6 +73,7 @@ class InstanceLease {
 
  private:
   [[nodiscard]] bool is_frozen() const { return thaw_by_ != kNever; }
+  [[nodiscard]] Instant renews_itself_at() const;
   void send(std::vector<SendLeaseMessage> messages);
   void announce_release(Instant now);
   void report(bool promoted, Instant now);
@@ -82,6 +87,7 @@ class InstanceLease {
   AddressHooks hooks_;
   FinalDemote demote_;
   failover::ReleaseNotice notice_{assignment_.instance};
+  bool has_held_ = false;     // the lease, and no other instance has been given it since
   Instant thaw_by_ = kNever;  // set while the processes are frozen
 };
 

@@ -20,7 +20,7 @@ std::string Instance::why_not_yet(Instant now) const {
   if (std::string why = files_ ? files_->why_not_ready() : ""; !why.empty()) return why;
   if (lease_ && lease_->final_demote().is_pending()) return "waits for demote";
   if (!spec().exclusive) return "";
-  if (!lease_->term().held(now) || context_.masters_have_left) return why_no_lease();
+  if (!lease_->term().held(now) || needs_masters_back()) return why_no_lease();
   if (!spec().floating_address || lease_->term().has_address()) return "";
   const std::optional<AddressChanged> address = lease_->address();
   return "waits for its address" + (address ? ": " + address->why : "");

@@ -113,6 +113,7 @@ void drop_newer_values_of(WorkloadSpec& spec, std::uint32_t version) {
   if (spec.await_release == false) spec.await_release.reset();
   if (spec.job && spec.job->retries == kFormerRetries) spec.job->retries.reset();
   if (spec.stop_grace == kFormerStopGrace) spec.stop_grace.reset();
+  if (spec.update && spec.update->on_failure == OnFailure::Revert) spec.update->on_failure.reset();
 }
 
 }  // namespace

@@ -61,6 +61,8 @@ class Examples {
       add(std::move(body), {}, {}, 0, kRelease0_12);
     for (CommandBody& body : permit_examples(at_, kPermitInstance))
       add(std::move(body), {}, {}, 0, kRelease0_13);
+    for (CommandBody& body : data_examples(at_, kPermitInstance + 1))
+      add(std::move(body), {}, {}, 0, kRelease0_13);
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 

@@ -112,4 +112,36 @@ inline std::vector<CommandBody> permit_examples(WallTime now, InstanceId instanc
           AdvanceRun{"bill", 1, {{"", instance, TaskEnd::Lost, "is lost with its node"}}}};
 }
 
+// `instance` is the next instance number. Pre: n30 is alive.
+inline std::vector<CommandBody> data_examples(WallTime now, InstanceId instance) {
+  WorkloadSpec store;
+  store.name = "store";
+  store.command = {"/usr/bin/store"};
+  store.exclusive = true;
+  store.data = DataKind::Local;
+  store.host_volumes = {"data"};
+  WorkloadSpec next = store;
+  next.command.emplace_back("--new");
+  PlaceInstance place{.workload = "store", .node = "n30", .reason = "first", .index = 0};
+  PlaceInstance successor = place;
+  successor.revision = 2;
+  successor.cause = Cause::NewRevision;
+  InstanceStatus status{
+      .instance = instance, .phase = Phase::Ready, .pid = 7, .at = now, .why = {}};
+  status.fencing = {1};
+  const InstanceStatus crashed{
+      .instance = instance + 1, .phase = Phase::Backoff, .at = now, .why = {}};
+  return {PutWorkload{store},
+          place,
+          SetFencing{instance, true},
+          ReportInstances{{status}},
+          PutWorkload{next},
+          successor,
+          ReportInstances{{crashed}},
+          StepRollout{"store", 2, RolloutStep::Halt, "it crashes"},
+          StopInstance{instance + 1, "n30 is draining", Cause::Drained},
+          StopWorkload{"store"},
+          PutWorkload{store}};
+}
+
 }  // namespace muster::golden

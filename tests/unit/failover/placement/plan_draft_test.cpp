@@ -4,9 +4,7 @@
 #include "failover/jobs/job_planner.h"
 #include "failover/placement/placer.h"
 #include "failover/placement/trimmer.h"
-#include "failover/rollout/every_node_planner.h"
 #include "failover/rollout/judge.h"
-#include "failover/rollout/surge_planner.h"
 #include "tests/unit/failover/plan_fixture.h"
 
 namespace muster::failover {
@@ -18,8 +16,8 @@ struct PlanDraftTest : PlanTest {
     occupancy.emplace(state);
     draft.emplace(state, wall, context, *occupancy);
     holds.emplace(*draft, moves);
-    placer.emplace(*draft, *holds);
     draft->begin_workload(state.workloads.at(name));
+    placer.emplace(*draft, *holds);
     return state.workloads.at(name);
   }
   template <class T>
@@ -43,10 +41,10 @@ TEST_F(PlanDraftTest, ADecisionIsSeenByTheNextAndLeavesTheStateAlone) {
   nodes(1);
   run(spec("web", 1));
   run(spec("api", 1));
-  const WorkloadRecord& web = draft_for("web");
-  draft->stop(state.placements.at(1), "why");
-  draft->stop(state.placements.at(2), "why");
-  EXPECT_EQ(draft->instances_of(web).stopping.size(), 1U);
+  draft_for("web");
+  draft->act(state.placements.at(1), {Cause::Surplus, "why"});
+  draft->act(state.placements.at(2), {Cause::Surplus, "why"});
+  EXPECT_EQ(draft->instances().stopping.size(), 1U);
   EXPECT_EQ(state.placements.at(1).wanted, Wanted::Run);
   EXPECT_EQ(draft->take_affected(), std::vector<std::string>{"api"});
   EXPECT_FALSE(draft->decide(StopInstance{99, "it does not exist"}));
@@ -68,8 +66,8 @@ TEST_F(PlanDraftTest, HoldsCountTheMovesOfTheLastMinute) {
 TEST_F(PlanDraftTest, ThePlacerPlacesWhatFitsAndIsStuckWithTheRest) {
   nodes(1, 250);
   now(PutWorkload{spec("web", 3)});
-  const WorkloadRecord& web = draft_for("web");
-  placer->fill(web);
+  draft_for("web");
+  placer->fill();
   EXPECT_EQ(drafted<PlaceInstance>(), 2U);
   EXPECT_TRUE(draft->is_stuck());
   EXPECT_TRUE(draft->is_unplaceable("web"));
@@ -79,8 +77,8 @@ TEST_F(PlanDraftTest, TheTrimmerStopsOnlyTheSurplus) {
   nodes(1);
   run(spec("web", 3));
   now(PutWorkload{spec("web", 1)});
-  const WorkloadRecord& web = draft_for("web");
-  Trimmer(*draft).trim(web);
+  draft_for("web");
+  Trimmer(*draft).trim();
   EXPECT_EQ(drafted<StopInstance>(), 2U);
 }
 
@@ -89,9 +87,9 @@ TEST_F(PlanDraftTest, ASurgeStaysWithinItsLimitsAndStopsNothingThatIsNeeded) {
   changed(spec("web", 3));
   const WorkloadRecord& web = draft_for("web");
   const RolloutLimits limits(state, web);
-  SurgePlanner surge(*draft, *holds, *placer, limits);
-  surge.surge(web);
-  surge.retire(web);
+  RolloutPlanner surge(*draft, *holds, *placer, limits);
+  surge.add_instances();
+  surge.retire();
   EXPECT_EQ(limits.budget().wanted, 3U);
   EXPECT_EQ(drafted<PlaceInstance>(), 1U);
   EXPECT_EQ(drafted<StopInstance>(), 0U);
@@ -103,20 +101,20 @@ TEST_F(PlanDraftTest, TheJudgeFailsARolloutAtItsDeadline) {
   for (const bool late : {false, true}) {
     const WorkloadRecord& web = draft_for("web");
     const RolloutLimits limits(state, web);
-    EXPECT_EQ(RolloutJudge(*draft, *holds, limits).judge(web), late);
+    EXPECT_EQ(RolloutJudge(*draft, *holds, limits).judge(), late);
     EXPECT_EQ(drafted<StepRollout>(), late ? 1U : 0U);
     wall += 24h;
   }
 }
 
-TEST_F(PlanDraftTest, TheEveryNodePlannerPlacesOneInstanceOnEachNode) {
+TEST_F(PlanDraftTest, TheRolloutPlannerPlacesOneInstanceOnEachNode) {
   nodes(3);
   WorkloadSpec logs = spec("logs", 1);
   logs.on_every_node = true;
   now(PutWorkload{logs});
   const WorkloadRecord& record = draft_for("logs");
   const RolloutLimits limits(state, record);
-  EveryNodePlanner(*draft, *holds, limits).cover_nodes(record);
+  RolloutPlanner(*draft, *holds, *placer, limits).cover_nodes();
   std::multiset<NodeName> chosen;
   for (const auto& placed : only<PlaceInstance>(draft->plan().commands)) chosen.insert(placed.node);
   EXPECT_EQ(chosen, (std::multiset<NodeName>{"n1", "n2", "n3"}));
@@ -128,8 +126,8 @@ TEST_F(PlanDraftTest, TheJobPlannerPlacesAnAttemptOfARun) {
   job.job.emplace();
   job.restart.when = RestartWhen::Never;
   now(PutWorkload{job});
-  const WorkloadRecord& record = draft_for("job");
-  JobPlanner(*draft, *holds, *placer).run_job(record);
+  draft_for("job");
+  JobPlanner(*draft, *holds, *placer).run_job();
   EXPECT_EQ(only<PlaceInstance>(draft->plan().commands).at(0).run, 1U);
 }
 

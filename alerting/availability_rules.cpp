@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "alerting/rules.h"
+#include "base/model/data_location.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/quantity.h"
@@ -17,15 +18,6 @@ constexpr std::chrono::minutes kMasterMissingFor{1};
 constexpr std::chrono::hours kRevertedFor{1};
 constexpr std::size_t kReasonsMax = 5;
 constexpr std::size_t kSweptAtOnce = 10'000;  // workloads; takes about 20 ms
-
-// Whether a workload that is replaced on its own node has had an instance on `node`.
-bool has_data(const ClusterState& state, const NodeName& node) {
-  return std::ranges::any_of(state.workloads, [&](const auto& one) {
-    const WorkloadRecord& record = one.second;
-    return std::ranges::count(record.homes, node, &IndexHome::node) != 0 &&
-           is_replaced_at_home(record.spec) && !record.spec.group;
-  });
-}
 
 // Returns the time of the last change that may have started the outage. A new coordinator needs
 // this estimate, because it did not see the change happen.
@@ -54,6 +46,8 @@ std::string describe_instance(const ClusterState& state, const WorkloadRecord& r
     case Serving::NotReady:
     case Serving::Yes: break;
   }
+  if (placement.cause != Cause::Unknown)
+    return which + " ends (" + std::string(to_text(placement.cause)) + ")";
   const std::string& why =
       placement.status.probe.empty() ? placement.status.why : placement.status.probe;
   return which + (placement.status.phase == Phase::Backoff ? " is in " : " is ") +
@@ -147,7 +141,7 @@ class AvailabilityRules::Evaluation {
   void masters();
   [[nodiscard]] bool is_unheard(const NodeName& master) const;
   void unreachable();
-  void down(std::map<std::string, WallTime>& troubled, WallTime began);
+  void down(std::map<std::string, Trouble>& troubled, WallTime began);
   void blind(const std::set<InstanceId>& instances);
   void reverted(std::set<std::string>& workloads);
 
@@ -210,8 +204,9 @@ void AvailabilityRules::Evaluation::nodes(std::map<NodeName, WallTime>& failing_
           "its agent left the cluster in order",
           ("start it; or if that is intended, `muster node cordon " + name)
               .append("` or `muster node forget " + name + "`")
-              .append(has_data(state_, name) ? "; instances with data there now start without it"
-                                             : ""));
+              .append(has_local_data(state_, name)
+                          ? ", after which instances with data there start without it"
+                          : ""));
     }
   }
 }
@@ -315,21 +310,23 @@ std::string AvailabilityRules::Evaluation::describe_outage(const WorkloadRecord&
   return series.outages > 1 && serves ? "it fails again and again: " + why : why;
 }
 
-void AvailabilityRules::Evaluation::down(std::map<std::string, WallTime>& troubled,
-                                         WallTime began) {
+void AvailabilityRules::Evaluation::down(std::map<std::string, Trouble>& troubled, WallTime began) {
   std::size_t count = 0;
   for (auto next = troubled.begin(); next != troubled.end();) {
     const auto entry = next++;
-    auto& [name, awaited_since] = *entry;
+    const std::string& name = entry->first;
+    auto& [awaited_since, planned_until] = entry->second;
     const WorkloadRecord& record = state_.workloads.at(name);
     if (has_recovered(state_, record, now_)) {
       troubled.erase(entry);
       continue;
     }
     awaited_since = std::min(awaited_since, now_);  // the clock may have been set back
-    const OutageSeries series = awaited_since == WallTime{}
-                                    ? series_of(state_, name, now_, began)
-                                    : OutageSeries{.down_for = now_ - awaited_since};
+    if (waits_by_plan(state_, record, now_)) planned_until = now_;
+    const OutageSeries series =
+        awaited_since == WallTime{}
+            ? series_of(state_, name, now_, std::max(began, std::min(planned_until, now_)))
+            : OutageSeries{.down_for = now_ - awaited_since};
     Labels labels = labels_of("WorkloadDown", name);
     const auto known = state_.alerts.find(fingerprint(labels));
     const AlertRecord* firing =
@@ -382,7 +379,7 @@ void AvailabilityRules::follow_workload(const ClusterState& state, const std::st
   if (record.roll.rollback_to != 0 && !record.roll.why.empty()) reverted_.insert(name);
   if (!is_wanted(state, record) || has_recovered(state, record, now))
     return void(troubled_.erase(name));
-  WallTime& awaited_since = troubled_[name];
+  WallTime& awaited_since = troubled_[name].awaited_since;
   if (open_outage(state, name) != nullptr || !is_down(state, record)) {
     awaited_since = {};
   } else if (awaited_since == WallTime{}) {

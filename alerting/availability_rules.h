@@ -52,6 +52,11 @@ class AvailabilityRules {
 
  private:
   class Evaluation;
+  struct Trouble {
+    // For a workload that has yet to start, and so has no outage on record: when that wait began.
+    WallTime awaited_since{};
+    WallTime planned_until{};  // when waits_by_plan() was last true
+  };
   void follow(const ClusterState& state, WallTime now);
   void resume_firing(const ClusterState& state, WallTime now);
   void sweep(const ClusterState& state, WallTime now);
@@ -64,9 +69,8 @@ class AvailabilityRules {
   WallTime began_{};  // the first evaluation
   // The first workload that the initial scan has not read yet; nullopt once the scan is complete.
   std::optional<std::string> unswept_ = "";
-  // The workloads that are down or have only just recovered. One that has yet to start has no
-  // outage on record, so the value is the start of that wait. It is 0 for the others.
-  std::map<std::string, WallTime> troubled_;
+  std::map<std::string, Trouble>
+      troubled_;  // the workloads that are down or have only just recovered
   std::map<NodeName, WallTime> failing_logs_;  // since when
   std::set<std::string> reverted_;
   std::set<InstanceId> blind_;

@@ -8,6 +8,7 @@
 #include "alerting/availability_rules.h"
 #include "alerting/workload_troubles.h"
 #include "base/model/instance_index.h"
+#include "base/model/policy.h"
 #include "base/model/restart_escalation.h"
 #include "base/quantity.h"
 #include "base/serving/serving.h"
@@ -35,17 +36,16 @@ std::vector<std::string> lost_workloads(const ClusterState& state, const NodeNam
   return names;
 }
 
-// A new member of a group gets its data from the active one.
-std::string lost_data_text(const ClusterState& state, std::vector<std::string> workloads) {
+std::string lost_data_text(const ClusterState& state, const NodeName& node,
+                           std::vector<std::string> workloads) {
   std::erase_if(workloads, [&](const std::string& name) {
     const auto record = state.workloads.find(name);
-    return record == state.workloads.end() || !is_replaced_at_home(record->second.spec) ||
-           record->second.spec.group;
+    return record == state.workloads.end() || class_of(record->second.spec) != WorkloadClass::Local;
   });
-  return workloads.empty()
-             ? ""
-             : "; on another node these start without the data that they keep there: " +
-                   joined(workloads);
+  return workloads.empty() ? ""
+                           : "; these wait for their data there, until " + node +
+                                 " is back or `muster node forget " + node +
+                                 "` starts them without it: " + joined(workloads);
 }
 
 bool was_told(const ClusterState& state, const Labels& labels) {
@@ -302,7 +302,7 @@ void Evaluation::node_failed() {
         "no member of the cluster reaches " + name + " since " + "it was declared failed; " +
             (lost.empty() ? std::string("no workload ran there")
                           : "workloads that ran there: " + joined(lost)) +
-            (node.maintenance == Maintenance::Draining ? "" : lost_data_text(state_, lost)))
+            (node.maintenance == Maintenance::Draining ? "" : lost_data_text(state_, name, lost)))
         .labels = std::move(labels);
   }
 }

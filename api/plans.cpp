@@ -25,7 +25,7 @@ json seconds_json(Duration time) {
 }
 
 json forecast_step_json(const failover::ForecastStep& step) {
-  const bool places = step.action == failover::Action::Place;
+  const bool places = step.action == failover::ForecastAction::Place;
   return {{"action", to_text(step.action)},
           {"workload", step.workload},
           {"instance", step.instance},
@@ -72,7 +72,7 @@ json forecast_json(const failover::Forecast& forecast, const ClusterState& befor
 
 // Removes the steps that would happen anyway, such as job retries and rollouts.
 void subtract(const failover::Forecast& baseline, failover::Forecast& from) {
-  std::multiset<std::pair<failover::Action, std::string>> known;
+  std::multiset<std::pair<failover::ForecastAction, std::string>> known;
   for (const failover::ForecastStep& step : baseline.steps)
     known.emplace(step.action, step.workload);
   std::erase_if(from.steps, [&](const failover::ForecastStep& step) {

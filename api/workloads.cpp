@@ -199,6 +199,8 @@ json instance_json(const Placement& placement, const ClusterState& state) {
           {"probe", placement.status.probe},
           {"output", placement.status.failures ? placement.status.failures->summary() : ""},
           {"reason", placement.reason},
+          {"end_cause", to_text(placement.cause)},
+          {"fenced", placement.lease != Duration{0} && !placement.status.fencing.is_off()},
           {"exclusive", placement.exclusive},
           {"active", placement.active},
           {"standing", to_text(placement.status.standing)},

@@ -15,6 +15,7 @@
 #include "api/query.h"
 #include "api/workloads.h"
 #include "base/json_text.h"
+#include "base/model/policy.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "cli/cli_agent.h"
@@ -137,7 +138,11 @@ std::map<std::string, std::int64_t> applied_revisions(const std::string& answer,
 // single master then makes every lease expire.
 void warn_of_single_master(const AgentClient& client, const std::vector<WorkloadSpec>& specs) {
   const auto depends = [](const WorkloadSpec& spec) {
-    return (spec.floating_address || spec.exclusive) &&
+    const auto names_node = [](const Constraint& one) { return one.label == "node" && one.equal; };
+    const bool has_no_successor =
+        spec.replicas == 1 && !spec.job && !spec.on_every_node &&
+        (keeps_data(spec) || std::ranges::any_of(spec.constraints, names_node));
+    return (spec.floating_address || spec.exclusive) && !has_no_successor &&
            spec.without_quorum != WithoutQuorum::Takeover;
   };
   if (std::none_of(specs.begin(), specs.end(), depends)) return;
@@ -156,6 +161,18 @@ void warn_of_single_master(const AgentClient& client, const std::vector<Workload
                  spec.floating_address ? "the floating IP of " : "", spec.name.c_str(),
                  stays ? "may not survive the loss of a master" : "is down while a master is down",
                  may_take_over ? ", or write withoutQuorum: takeover" : "");
+  }
+}
+
+void say_which_stay(const std::vector<WorkloadSpec>& specs,
+                    const std::map<std::string, std::int64_t>& revisions) {
+  for (const WorkloadSpec& spec : specs) {
+    if (spec.data || class_of(spec) != WorkloadClass::Local || revisions.at(spec.name) != 1)
+      continue;
+    std::fprintf(
+        stderr,
+        "muster: %s stays on its node, with its data: write `data: %s` to let it fail over\n",
+        spec.name.c_str(), has_data_volume(spec) ? "shared" : "none");
   }
 }
 
@@ -218,13 +235,15 @@ Exit apply_files(const Target& target, const ApplyArguments& from,
   std::vector<std::string> names;
   names.reserve(specs.size());
   for (const WorkloadSpec& spec : specs) names.push_back(spec.name);
+  const std::map<std::string, std::int64_t> revisions = applied_revisions(*answer, names);
+  say_which_stay(specs, revisions);
   if (!from.wait) {
     if (!names.empty()) warn_after_apply(target, specs, names);
     return Exit::Done;
   }
-  const Exit ready = names.empty() ? Exit::Done
-                                   : wait_for_workloads(target, names, timeout, earlier_rollbacks,
-                                                        applied_revisions(*answer, names));
+  const Exit ready = names.empty()
+                         ? Exit::Done
+                         : wait_for_workloads(target, names, timeout, earlier_rollbacks, revisions);
   return ready != Exit::Done || manifest->checks.empty()
              ? ready
              : wait_for_checks(target, manifest->checks, timeout);

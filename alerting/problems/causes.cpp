@@ -6,9 +6,11 @@
 
 #include "alerting/availability_rules.h"
 #include "alerting/rules.h"
+#include "base/model/data_location.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/model/legacy_texts.h"
+#include "base/model/policy.h"
 #include "base/model/restart_escalation.h"
 
 namespace muster::alerting {
@@ -100,7 +102,7 @@ std::string why_unplaceable(const ClusterState& state, const WorkloadSpec& spec,
   for (const auto& [reason, names] : nodes)
     lines.push_back(first_of(names, kReasonsShown, ", ").append(": ").append(reason));
   if (nodes.empty() && !ruled_out.empty()) lines.push_back(first_of(ruled_out, 1));
-  lines.insert(lines.end(), general.begin(), general.end());
+  lines.insert(lines.begin(), general.begin(), general.end());
   return first_of(lines, kReasonsShown);
 }
 
@@ -189,7 +191,9 @@ void Diagnosis::quote_worst() {
   cause_.instance = worst_->instance;
   cause_.node = worst_->node;
   cause_.is_unreachable = trouble_ == Trouble::Unreachable;
-  cause_.stays = stays_by_default(record_, *worst_) && !keeps_data(record_.spec);
+  if (worst_->was_ready && record_.replicas() == 1 && !record_.spec.on_every_node &&
+      !may_end(action_for(record_.spec, Cause::Unready)))
+    cause_.remedy = why_left_alone(record_.spec);
   cause_.since = std::max(worst_->placed_at, worst_->unready_since);
   if (!status.failures || trouble_ < Trouble::ProbeFails || trouble_ == Trouble::CannotStart)
     return;
@@ -244,11 +248,18 @@ WorkloadCause Diagnosis::of_service() && {
     cause_.node = lost_with_->info.name;
     cause_.instance = 0;
     cause_.output.clear();
-    cause_.obstacle = is_unplaceable_ ? "no other node can run it" : next;
+    cause_.obstacle = class_of(spec) == WorkloadClass::Local ? waits_for_data_text(*lost_with_)
+                      : is_unplaceable_                      ? "no other node can run it"
+                                                             : next;
     return as(Kind::NodeLost,
               "node " + cause_.node + " failed" + (next.empty() ? "" : "; " + next));
   }
-  if (is_unplaceable_ && !has_own_fault()) return as(Kind::Unplaceable, obstacle_);
+  if (is_unplaceable_ && !has_own_fault()) {
+    cause_.remedy = class_of(spec) == WorkloadClass::Local && !homes_of(state_, record_).empty()
+                        ? "let the node that has its data run it again"
+                        : "";
+    return as(Kind::Unplaceable, obstacle_);
+  }
   cause_.may_be_planned = !has_own_fault() && trouble_ != Trouble::Unreachable;
   std::string text = !instance.empty()    ? instance
                      : !obstacle_.empty() ? obstacle_

@@ -34,8 +34,8 @@ struct WorkloadCause {
   InstanceId instance = 0;      // the instance that best explains the problem, or 0
   NodeName node{};              // that instance's node; with NodeLost, the failed node
   bool is_unreachable = false;  // that instance is unreachable because of a fault of its node
-  bool stays = false;           // that instance stays_by_default()
-  std::string obstacle{};       // with NodeLost and Unplaceable: why no replacement runs yet
+  std::string remedy{};    // if that instance is left alone, or the workload waits for its data
+  std::string obstacle{};  // with NodeLost and Unplaceable: why no replacement runs yet
   WallTime since{};
   // No failure is known. A rollout, a drain or a first start initially looks the same as a failure.
   bool may_be_planned = false;

@@ -6,6 +6,7 @@
 #include "alerting/problems/causes.h"
 #include "alerting/problems/problem_list.h"
 #include "alerting/rules.h"
+#include "base/model/data_location.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 
@@ -23,7 +24,7 @@ ClusterProblem described(const std::string& name, const WorkloadCause& cause) {
     return ClusterProblem{.kind = kind, .title = std::move(title), .remedy = std::move(remedy)};
   };
   std::string logs = "`muster logs " + name + "` shows its output";
-  if (cause.stays) logs.append("; ").append(kUnreadyRemedy);
+  if (!cause.remedy.empty()) logs.append("; ").append(cause.remedy);
   switch (cause.kind) {
     case Kind::RolloutFailed:
       return as("workload-rollout-failed", "the rollout of " + name + " failed",
@@ -40,7 +41,8 @@ ClusterProblem described(const std::string& name, const WorkloadCause& cause) {
     case Kind::Crashing: return as("workload-crashing", name + " keeps crashing", logs);
     case Kind::Unplaceable:
       return as("workload-unplaceable", "no node can run " + name,
-                "add a node, or relax its constraints or resources");
+                cause.remedy.empty() ? "add a node, or relax its constraints or resources"
+                                     : cause.remedy);
     case Kind::NoActive:
       return as("workload-inactive", "no instance of " + name + " is active",
                 "`muster workloads " + name + "` says what each instance waits for");
@@ -108,7 +110,9 @@ bool WorkloadProblems::add_as_affected(const WorkloadRecord& record, const Workl
   bool is_unknown = false;
   const bool waits = cause.kind == Kind::NotReady || cause.kind == Kind::NoActive;
   if (situation_.isolation && cause.kind == Kind::None && stops_without_quorum(spec) &&
-      record.replicas() != 0) {
+      record.replicas() != 0 &&
+      std::ranges::none_of(placements_of(situation_.state, spec.name),
+                           [](const Placement* one) { return one->fencing.is_off(); })) {
     if (!situation_.isolation->is_quorum_lost) return false;
     owner = list_.explaining("quorum", "");
     note = "it stops without a quorum";
@@ -158,7 +162,9 @@ void WorkloadProblems::add(const WorkloadRecord& record) {
       !node->second.info.takes_workloads)
     problem.remedy =
         "`muster node drain " + cause.node + "` moves it, without any data that it has there";
-  if (is_in_downtime(situation_.state, name, situation_.now)) {
+  const bool waits_for_node =
+      cause.kind == Kind::Unplaceable && waits_by_plan(situation_.state, record, situation_.now);
+  if (waits_for_node || is_in_downtime(situation_.state, name, situation_.now)) {
     problem.severity = Severity::Note;
     problem.title += " during planned downtime";
     problem.is_outage = false;

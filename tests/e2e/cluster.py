@@ -452,7 +452,8 @@ class Cluster:
     def spec(self, name="web", replicas=3, port=8080, arguments=(), **keys):
         """The YAML of a workload that runs the hello service; `keys` replace or add lines.
 
-        A value is written as JSON, which is YAML; None leaves a key out.
+        A value is written as JSON, which is YAML; None leaves a key out. The service keeps nothing, and a single
+        instance of it says so.
         """
         fields = {
             "name": name,
@@ -467,6 +468,8 @@ class Cluster:
                          "failureThreshold": 2},
             "stopGracePeriod": "2s",
         }
+        if replicas in (0, 1) and not keys.keys() & {"hostVolumes", "volumes", "unit", "group", "job", "exclusive"}:
+            fields["data"] = "none"
         fields.update(keys)
         return "".join(f"{key}: {json.dumps(value)}\n" for key, value in fields.items()
                        if value is not None)

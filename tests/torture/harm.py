@@ -17,18 +17,18 @@ from harm_verdict import Figures, harms
 COLUMNS = {"rows_lost": "rows lost", "tasks_twice": "tasks twice", "without_service_s": "s unserved",
            "originals_gone": "processes gone"}
 LEGEND = """Each column has the figure under muster, then that of the control. The last column is judged only for *.
-* the node was silent, so a replacement was allowed: the original, and the rows that it acknowledged, must remain"""
+* the node stood still: the original processes must remain"""
 
 
 def judge(disturbance: str, program: str, played: Result) -> Result:
     if "programs" not in played:
         return played
     runs = played["programs"][program]
-    may_be_replaced = DISTURBANCES[disturbance].silences_node and not PROGRAMS[program].is_protected
-    problems = harms(Figures(**runs["muster"]), Figures(**runs["control"]), may_be_replaced) + played["problems"]
+    keeps_originals = DISTURBANCES[disturbance].silences_node and not PROGRAMS[program].has_lease
+    problems = harms(Figures(**runs["muster"]), Figures(**runs["control"]), keeps_originals) + played["problems"]
     outage = played["outages"][program]
     problems += outage["problems"]
-    return {"verdict": ("FAILED" if problems else "passed") + " *" * may_be_replaced, **runs,
+    return {"verdict": ("FAILED" if problems else "passed") + " *" * keeps_originals, **runs,
             "outages": {program: outage}, "problems": problems}
 
 

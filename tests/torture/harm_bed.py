@@ -10,6 +10,7 @@ import json
 import pathlib
 import subprocess
 import sys
+import threading
 from typing import Any
 
 import cluster as harness
@@ -60,8 +61,7 @@ class Program:
         return (HIT,) if "group" in self.keys else self.machines
 
     @property
-    def is_protected(self) -> bool:
-        """Whether the workload is exclusive or declares data."""
+    def has_lease(self) -> bool:
         return "exclusive" in self.keys or "group" in self.keys
 
 
@@ -109,6 +109,8 @@ class Site:
     def __init__(self, machines: Machines, prefix: str, port: int, programs: list[Program]) -> None:
         self.machines, self.prefix, self.programs = machines, prefix, programs
         self.outside = Outside((lan.OWN, port))
+        self.is_powered = threading.Event()  # machine 4, for the control's units
+        self.is_powered.set()
         self.clients = {one.name: Client(one.name, self.host(BALANCER).address) for one in programs}
 
     def name(self, number: int) -> str:
@@ -124,6 +126,12 @@ class Site:
         return [sys.executable, "-S", *map(str, (PROGRAM, program.name, program.port, self.machines.disk,
                                                  *self.outside.address))]
 
+    def workload(self, program: Program, release: int = 1) -> str:
+        return json.dumps({"name": program.name, "command": self.command(program), "port": program.port,
+                           "env": {"RELEASE": str(release)}, "readiness": {"httpGet": {"path": "/health"}},
+                           "publicName": program.name, "service": {"routes": [{"host": f"{program.name}.test"}]},
+                           **program.keys})
+
     def processes(self, program: Program, numbers: tuple[int, ...] = MACHINES) -> set[int]:
         return {pid for number in numbers for pid in with_arguments(self.host(number).pids(), PROGRAM, program.name)}
 
@@ -131,13 +139,15 @@ class Site:
 class Unit(harness.Background):
     """Runs a command as systemd does with Restart=always."""
 
-    def __init__(self, command: list[str], log: pathlib.Path) -> None:
+    def __init__(self, command: list[str], log: pathlib.Path, is_powered: threading.Event | None = None) -> None:
         super().__init__(self.run)
-        self.command, self.log = command, log
+        self.command, self.log, self.is_powered = command, log, is_powered
 
     def run(self) -> None:
         with open(self.log, "ab") as log:
             while not self.ended.is_set():
+                if self.is_powered and not self.is_powered.wait(RESTART_DELAY):
+                    continue
                 with subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log) as process:
                     while process.poll() is None:
                         if self.ended.wait(RESTART_DELAY / 2):
@@ -182,7 +192,7 @@ class Bed(CellBed):
                 host, name = site.host(number), site.name(number)
                 variables = [f"MUSTER_ADDRESS={host.address}", *(["PRIMARY=1"] if number == HIT else [])]
                 command = [*self.cluster.with_disk(name), *host.inside, "env", *variables, *site.command(program)]
-                self.enter_context(Unit(command, logs / f"{name}.log"))
+                self.enter_context(Unit(command, logs / f"{name}.log", site.is_powered if number == HIT else None))
             config += f"backend {program.name}.test\n" + "".join(
                 f"  server {site.name(one)} {site.host(one).address}:{program.port}\n" for one in program.serving)
         file = self.work / "haproxy.cfg"
@@ -200,10 +210,7 @@ class Bed(CellBed):
                 self.muster("node", "cordon", site.name(number))
                 cordons.callback(self.muster, "node", "uncordon", site.name(number))
                 for program in (one for one in self.programs if one.machines[0] == number + 1):
-                    self.cluster.apply(json.dumps({
-                        "name": program.name, "command": site.command(program), "port": program.port,
-                        "readiness": {"httpGet": {"path": "/health"}}, "publicName": program.name,
-                        "service": {"routes": [{"host": f"{program.name}.test"}]}, **program.keys}), 30)
+                    self.cluster.apply(site.workload(program), 30)
                     self.cluster.wait_for(lambda: placed(program), f"{program.name} to be placed", 60, 0.1)
         self.cluster.wait_for(lambda: all(self.cluster.settled(one.name) for one in self.programs),
                               "every instance to be ready", 90, 0.5)

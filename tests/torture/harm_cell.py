@@ -49,10 +49,8 @@ def play(disturbance: Disturbance, sites: list[Site]) -> float:
 
 def figures(site: Site, program: Program, originals: set[int], began: float) -> Figures:
     client, processes = site.clients[program.name], site.processes(program)
-    lost = client.lost_rows()
-    return Figures(rows_lost=len(lost), tasks_twice=site.outside.tasks_twice(program.name),
+    return Figures(rows_lost=len(client.lost_rows()), tasks_twice=site.outside.tasks_twice(program.name),
                    without_service_s=seconds_without_service(client.samples, began),
-                   rows_lost_by_originals=sum(client.acknowledged[row] in originals for row in lost),
                    originals_gone=len(originals - processes), newcomers=len(processes - originals))
 
 

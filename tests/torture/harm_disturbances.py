@@ -122,6 +122,43 @@ def standstill(sites: list[Site]) -> Iterator[None]:
             harness.send(pid, signal.SIGCONT)
 
 
+def on_hit(sites: list[Site]) -> set[int]:
+    """The processes on machine 4 of the programs that have only one."""
+    return {pid for site in sites for program in site.programs if program.machines == (HIT,)
+            for pid in site.processes(program, (HIT,))}
+
+
+@contextlib.contextmanager
+def release(sites: list[Site]) -> Iterator[None]:
+    """The control restarts the programs of machine 4, as `systemctl restart` does."""
+    muster, control = sites
+    originals = on_hit(sites)
+    for program in muster.programs:
+        muster.machines.apply(muster.workload(program, release=2))
+    for pid in [pid for program in control.programs for pid in control.processes(program, (HIT,))]:
+        harness.send(pid, signal.SIGTERM)
+    harness.wait_for(lambda: not originals & on_hit(sites), "the old processes to end", 30, 0.05)
+    yield
+
+
+@contextlib.contextmanager
+def switched_off(in_order: bool, sites: list[Site]) -> Iterator[None]:
+    """Machine 4 is shut down or loses its power, and then boots again."""
+    muster, control = sites
+    machines, names = muster.machines, [site.name(HIT) for site in sites]
+    if in_order:
+        machines.stop(muster.name(HIT), 60)
+    control.is_powered.clear()
+    machines.silence(*names)
+    machines.kill_node(*names)
+    try:
+        yield
+    finally:
+        machines.end_silence(*names)
+        machines.start(muster.name(HIT))
+        control.is_powered.set()
+
+
 DISTURBANCES = {
     "database": Disturbance(database_away),
     "backup": Disturbance(functools.partial(flag, "backup")),
@@ -132,6 +169,9 @@ DISTURBANCES = {
     "firewall": Disturbance(firewall),
     "slow-disks": Disturbance(slow_disks, needs="disks"),
     "crash": Disturbance(crash, 0.0, 70.0),
+    "release": Disturbance(release, 0.0, 80.0),
+    "reboot": Disturbance(functools.partial(switched_off, True), 15.0, 70.0),
+    "dead-node": Disturbance(functools.partial(switched_off, False), 45.0, 70.0),
     "short-pause": Disturbance(standstill, 1.5, 50.0, silences_node=True),
     "long-pause": Disturbance(standstill, 10.0, 50.0, silences_node=True),
 }

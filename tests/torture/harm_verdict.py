@@ -19,7 +19,6 @@ class Figures:
     rows_lost: int
     tasks_twice: int
     without_service_s: float
-    rows_lost_by_originals: int  # of rows_lost: those acknowledged by a process that ran before the disturbance
     originals_gone: int  # processes that ran before the disturbance, and not at the end
     newcomers: int  # processes that run at the end, and did not before the disturbance
 
@@ -33,22 +32,17 @@ def seconds_without_service(samples: list[Sample], began: float) -> float:
     return round(sum(sum(failed) / len(failed) for failed in seconds.values()), 1)
 
 
-def harms(muster: Figures, control: Figures, may_be_replaced: bool) -> list[str]:
-    """Returns what muster did worse than the control.
-
-    `may_be_replaced` is the one exception: the node was silent, and the program is neither exclusive nor declares data.
-    A replacement may then repeat tasks and take its own rows with it, but only the original may remain.
-    """
+def harms(muster: Figures, control: Figures, keeps_originals: bool) -> list[str]:
+    """Returns what muster did worse than the control. With `keeps_originals`, no process may have been exchanged."""
     found = []
-    lost = muster.rows_lost_by_originals if may_be_replaced else muster.rows_lost
-    if lost > control.rows_lost:
-        found.append(f"{lost} rows lost, against {control.rows_lost}")
-    if muster.tasks_twice > control.tasks_twice and not may_be_replaced:
+    if muster.rows_lost > control.rows_lost:
+        found.append(f"{muster.rows_lost} rows lost, against {control.rows_lost}")
+    if muster.tasks_twice > control.tasks_twice:
         found.append(f"{muster.tasks_twice} tasks done twice, against {control.tasks_twice}")
     if muster.without_service_s > control.without_service_s + PROBE_PERIOD:
         found.append(f"{muster.without_service_s:g} s without service, against {control.without_service_s:g} s")
-    if may_be_replaced and muster.originals_gone:
+    if keeps_originals and muster.originals_gone:
         found.append("the original process is gone")
-    elif may_be_replaced and muster.newcomers:
+    elif keeps_originals and muster.newcomers:
         found.append("a replacement still runs beside the original")
     return found

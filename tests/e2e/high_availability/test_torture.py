@@ -49,11 +49,10 @@ class Torture(unittest.TestCase):
 
 class HarmVerdict(unittest.TestCase):
     """The part `harm` is too long for this suite. These tests cover how it judges."""
-    CONTROL = Figures(rows_lost=20, tasks_twice=1, without_service_s=35.0, rows_lost_by_originals=20, originals_gone=0,
-                      newcomers=0)
+    CONTROL = Figures(rows_lost=20, tasks_twice=1, without_service_s=35.0, originals_gone=0, newcomers=0)
 
-    def harms(self, may_be_replaced=False, **changes):
-        return harms(dataclasses.replace(self.CONTROL, **changes), self.CONTROL, may_be_replaced)
+    def harms(self, keeps_originals=False, **changes):
+        return harms(dataclasses.replace(self.CONTROL, **changes), self.CONTROL, keeps_originals)
 
     def test_muster_may_do_as_badly_as_the_control_and_cost_one_probe_period_more(self):
         self.assertEqual(self.harms(), [])
@@ -71,13 +70,13 @@ class HarmVerdict(unittest.TestCase):
     def test_another_process_is_no_harm_by_itself(self):
         self.assertEqual(self.harms(originals_gone=1, newcomers=1), [])
 
-    def test_the_replacement_for_a_silent_node_may_repeat_tasks_and_lose_its_own_rows(self):
-        self.assertEqual(self.harms(True, rows_lost=40, tasks_twice=9), [])
+    def test_a_silent_node_excuses_no_lost_row_and_no_repeated_task(self):
+        self.assertEqual(len(self.harms(True, rows_lost=40, tasks_twice=9)), 2)
 
     def test_only_the_original_may_remain_after_a_silence_and_it_keeps_its_rows(self):
         self.assertEqual(self.harms(True, originals_gone=1, newcomers=1), ["the original process is gone"])
         self.assertEqual(self.harms(True, newcomers=1), ["a replacement still runs beside the original"])
-        self.assertEqual(self.harms(True, rows_lost=21, rows_lost_by_originals=21), ["21 rows lost, against 20"])
+        self.assertEqual(self.harms(True, rows_lost=21), ["21 rows lost, against 20"])
         self.assertEqual(self.harms(True, without_service_s=46.0), ["46 s without service, against 35 s"])
 
     def test_a_second_counts_with_its_share_of_failed_requests(self):

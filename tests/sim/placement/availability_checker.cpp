@@ -70,8 +70,8 @@ std::size_t AvailabilityChecker::required(const ClusterState& state,
   const bool one_per_node = spec->port != 0 || spec->on_every_node || spec->group;
   std::size_t wanted = spec->on_every_node ? nodes : record.replicas();
   wanted = one_per_node ? std::min(wanted, nodes) : nodes == 0 ? 0 : wanted;
-  // A member waits for its drained node: the node comes back, and another one has no data.
-  if (spec->group && is_replaced_at_home(*spec)) {
+  // An instance with data waits for its drained node: that comes back, and no other has the data.
+  if (is_replaced_at_home(record)) {
     std::map<std::uint32_t, NodeName> homes;
     for (const IndexHome& home : record.homes) homes[home.index] = home.node;
     const auto away = std::ranges::count_if(homes, [&](const auto& home) {
@@ -90,11 +90,11 @@ std::size_t AvailabilityChecker::required(const ClusterState& state,
 bool AvailabilityChecker::must_stay(const WorkloadRecord& record, const Placement& one) const {
   if (one.lost || one.status.phase == Phase::Ready) return false;
   const WorkloadSpec& spec = record.spec;
-  // A move would leave data behind, which a single instance that has served may have undeclared.
+  // A move would leave data behind, or stop an exclusive program that may only be busy.
   const bool is_single = record.replicas() == 1 && spec.restart.elsewhere != true;
   if (sick_.contains(one.node) && (keeps_data(spec) || (is_single && one.was_ready))) return true;
   // A paused rollout changes nothing, so a member that it has already replaced stays as it is.
-  return record.roll.pause != Pause::No && spec.group && is_replaced_at_home(spec) &&
+  return record.roll.pause != Pause::No && is_replaced_at_home(record) &&
          one.revision != record.roll.stable;
 }
 

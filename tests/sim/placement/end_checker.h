@@ -1,17 +1,17 @@
 // Checks that muster has a valid reason for every process that it stops.
 //
 // The checker uses the masters' committed state and the simulated events, not the agent's reports.
-// It also checks that an instance is not replaced while its lease is valid, and that the masters
-// stop an instance that has served only as the order of actions in docs/dev/design.md allows.
+// It also checks that an instance is not replaced while its lease is valid. A CauseChecker judges
+// the masters' decisions.
 #pragma once
 
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "base/model/cluster_state.h"
 #include "base/model/rpc.h"
+#include "tests/sim/placement/cause_checker.h"
 #include "tests/sim/world/host.h"
 
 namespace muster::sim {
@@ -29,8 +29,6 @@ class EndChecker {
   [[nodiscard]] std::string judge(const Host& host, const Process& process, Instant now) const;
 
  private:
-  [[nodiscard]] bool may_stop(const ClusterState& state, const Placement& placement) const;
-  void check_stops(const ClusterState& state, std::vector<std::string>& wrong);
   [[nodiscard]] bool has_cause_in_lease(const Host& host, const Process& process,
                                         const Placement& placement, const WorkloadSpec& spec,
                                         Instant now) const;
@@ -40,10 +38,7 @@ class EndChecker {
   std::map<InstanceId, std::map<Instant, Instant>> granted_;
   // When the masters last decided to stop the instance, or considered it lost.
   std::map<InstanceId, Instant> unwanted_;
-  // For each workload: the instances below this ID were placed before it was last scaled down.
-  std::map<std::string, InstanceId> scaled_down_below_;
-  // Instances whose node was drained. A stop may be committed just after the drain is cancelled.
-  std::set<InstanceId> drained_;
+  CauseChecker causes_;
 };
 
 }  // namespace muster::sim

@@ -38,7 +38,7 @@ WorkloadSpec random_what_if_workload(const std::string& name, Rng& rng) {
 std::set<std::string> racing(const ClusterState& before, const failover::Forecast& forecast) {
   const auto stops =
       std::count_if(forecast.steps.begin(), forecast.steps.end(),
-                    [](const auto& step) { return step.action == failover::Action::Stop; });
+                    [](const auto& step) { return step.action == failover::ForecastAction::Stop; });
   std::set<std::string> names;
   for (const auto& [name, reasons] : before.unplaceable) {
     if (stops > 1) names.insert(name);

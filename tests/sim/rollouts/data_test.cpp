@@ -93,7 +93,7 @@ struct KeepsData : testing::Test {
 
   // Returns the first breach of the rules for data; empty if there is none.
   [[nodiscard]] std::string breach() const {
-    if (!is_replaced_at_home(spec) || homes.empty()) return "";
+    if (!keeps_data(spec) || homes.empty()) return "";
     for (const NodeName& node : world->names()) {
       if (world->processes_on(node).size() > 1) return "two processes use the data on " + node;
     }
@@ -137,7 +137,6 @@ struct KeepsData : testing::Test {
   }
 
   void drain() {
-    may_move = spec.exclusive && !has_data_volume(spec);  // such a unit has declared no data
     write(MaintainNode{homes.at(0), Maintenance::Draining, 30s});
     ASSERT_TRUE(run_until([&] { return placements_on(state(), homes.at(0)).empty(); }, 2min));
     ASSERT_TRUE(lasts(10s));
@@ -158,6 +157,12 @@ struct KeepsData : testing::Test {
     if (change == Change::Restart) write(RestartWorkload{"app"});
     if (change == Change::Drain) drain();
     if (change == Change::Scale) scale_down_and_up();
+    if (change == Change::Rollback && class_of(spec) == WorkloadClass::Local) {
+      ASSERT_TRUE(run_until([&] { return record().roll.pause == Pause::Failed; }, 4min));
+      ASSERT_TRUE(lasts(1min));
+      ASSERT_EQ(record().roll.rollback_to, 0U);
+      write(SteerRollout{"app", RolloutOrder::Revert});
+    }
     ASSERT_TRUE(settles(spec.replicas));
     EXPECT_EQ(record().roll.rollback_to != 0, change == Change::Rollback) << record().roll.why;
     EXPECT_TRUE(change == Change::Rollback || state().second_tries.empty());
@@ -200,7 +205,7 @@ INSTANTIATE_TEST_SUITE_P(
                                      Change::Drain, Change::Scale)),
     cell_name);
 
-TEST_F(KeepsData, ARebootedNodeIsAwaitedButOneThatStaysAwayIsNot) {
+TEST_F(KeepsData, ARebootedNodeIsAwaitedUntilAnOperatorForgetsIt) {
   form(spec_for(Driver::Process, Data::HostVolumes, true));
   const NodeName home = homes.at(0);
   world->exits_after = nullptr;
@@ -209,8 +214,9 @@ TEST_F(KeepsData, ARebootedNodeIsAwaitedButOneThatStaysAwayIsNot) {
   world->start(home);
   ASSERT_TRUE(settles(2, 30s));
   world->leave(home);
-  ASSERT_TRUE(lasts(kLeftFor - 10s));
+  ASSERT_TRUE(lasts(kLeftFor + 1min));
   may_move = true;
+  write(ForgetNode{home});
   EXPECT_TRUE(settles(2, 1min));
 }
 
@@ -283,20 +289,19 @@ TEST_F(KeepsData, AReleaseWaitsForARebootingNodeButNotForACordonedOne) {
   EXPECT_EQ(record().revision, 2U);
 }
 
-TEST_F(KeepsData, TheEventAndTheAlertSayThatAFailedNodeHadTheData) {
+TEST_F(KeepsData, TheAlertSaysThatAFailedNodeHasTheData) {
   form(spec_for(Driver::Process, Data::HostVolumes, true));
-  may_move = true;
   world->power_off(homes.at(0));
   ASSERT_TRUE(lasts(30s));
-  EXPECT_EQ(placements_of(state(), "app").size(), 3U);
+  EXPECT_EQ(placements_of(state(), "app").size(), 2U);
   EXPECT_TRUE(std::ranges::any_of(state().alerts, [](const auto& one) {
-    return text_in(one.second.annotations, "description").ends_with("keep there: app");
+    return text_in(one.second.annotations, "description").ends_with("starts them without it: app");
   }));
 }
 
 TEST_F(KeepsData, SharedStorageLetsTheNewInstanceStartFirst) {
   WorkloadSpec shared = spec_for(Driver::Process, Data::HostVolumes, false);
-  shared.update->make_room = false;
+  shared.data = DataKind::Shared;
   form(shared);
   release("good");
   const auto serving = [&] {
@@ -313,7 +318,8 @@ TEST_F(KeepsData, AGroupReleaseThatCrashesAfterEachPromotionIsRolledBack) {
     group.replicas = 2;
     group.group->standbys = 1;
     group.group->demote = {"down"};
-    group.update.emplace().make_room = !uses_spare_nodes;
+    group.update.emplace();
+    if (uses_spare_nodes) group.data = DataKind::Shared;
     form(group);
     world->exits_after = nullptr;
     const InstanceId first_new = state().next_instance;

@@ -162,6 +162,16 @@ def events() -> str:
     return page
 
 
+def policy() -> str:
+    text = source("base/model/policy.cpp")
+    classes = re.findall(r"^    // {20,}(.+)", text, re.M)[0].split()
+    rows = [(code(name), markdown(meaning), *re.findall(r"\w+", actions)) for meaning, name, actions in re.findall(
+        r'^    // (.+)\n    {Cause::\w+, +"([a-z-]+)", +{(.+)}},$', text, re.M)]
+    if len(rows) + 1 != text.count("    {Cause::"):
+        raise Incomplete("base/model/policy.cpp has rows that cmake/reference.py cannot read")
+    return table(("cause", "meaning", *classes), rows)
+
+
 def metrics() -> str:
     text = source("collector/exposition/declarations.cpp")
     rows = []
@@ -306,6 +316,7 @@ def outdated(binary: str) -> dict[pathlib.Path, str]:
         "check-keys.md": key_tables(binary, SMALLEST_CHECK, CHECK_EXAMPLE),
         "events.md": events(),
         "metrics.md": metrics(),
+        "policy.md": policy(),
         "settings.md": key_tables(binary, SMALLEST_SETTINGS, "systemd/muster.yaml"),
         "workload-keys.md": key_tables(binary, SMALLEST_WORKLOAD, "systemd/examples/web.yaml",
                                        "systemd/examples/job.yaml")}

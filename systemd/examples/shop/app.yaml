@@ -24,6 +24,7 @@ service:
 <<: *app
 name: worker
 command: [/usr/bin/python3, $(MUSTER_FILES)/shop.py, worker]
+data: none # so that it fails over
 after: [migrate]
 killMode: mixed # the program that runs a task must not get SIGTERM
 stopGracePeriod: 2m # for the longest task

@@ -66,7 +66,8 @@ PlaceInstance adopt(const rpc::RunningInstance& running, std::uint64_t revision,
           .ports = running.ports,
           .index = running.index,
           .adopted = running.instance,
-          .lease = running.lease};
+          .lease = running.lease,
+          .cause = Cause::Surplus};
 }
 
 }  // namespace

@@ -60,8 +60,8 @@ mutants() {
 }
 
 # The random modes, each with the number of seeds and the options of `./run sim all`.
-SIM_MODES=("agents 40" "consensus 100" "leases 30 --seconds 60" "operations 480" "healing 93" "alerts 50 --seconds 45"
-  "services 50 --seconds 45" "config 25" "rollouts 25" "everything 25" "units 30 --seconds 60")
+SIM_MODES=("agents 160" "consensus 400" "leases 120 --seconds 60" "operations 960" "healing 372" "alerts 200 --seconds 45"
+  "services 200 --seconds 45" "config 100" "rollouts 100" "everything 100" "units 120 --seconds 60")
 
 # all_modes FIRST [OPTION...]
 all_modes() {

@@ -154,7 +154,7 @@ bool PlacementHolds::serves(const WorkloadRecord& record) const {
   }
   const bool job = record.spec.restart.when != RestartWhen::Always;
   bool any = false;
-  for (const Placement* placement : draft_.placed()) {
+  for (const Placement* placement : draft_.occupancy().instances_of(record.spec.name)) {
     if (placement->wanted == Wanted::Stop ||
         (draft_.nodes().has_lost(*placement) && !done(*placement)))
       continue;

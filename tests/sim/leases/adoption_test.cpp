@@ -156,7 +156,7 @@ TEST_F(Adoption, AnExclusiveInstanceIsNotPausedWhenMostMastersAreShutDown) {
   WorkloadSpec spec = web();
   spec.replicas = 1;
   spec.exclusive = true;
-  spec.constraints = {{"node", true, "n4"}};
+  spec.affinity = {{"node", true, "n4"}};
   ASSERT_TRUE(ask(PutWorkload{spec}));
   world->run_for(15s);
   for (const char* master : {"n1", "n2"}) {

@@ -30,6 +30,16 @@ std::optional<WorkloadSpec> working_spec(const ClusterState& state, const Worklo
   return record.spec.command.front() == kGood ? std::optional(record.spec) : std::nullopt;
 }
 
+// An instance with data waits for its drained node: that comes back, and no other has the data.
+std::size_t drained_homes(const ClusterState& state, const WorkloadRecord& record) {
+  std::map<std::uint32_t, NodeName> homes;
+  for (const IndexHome& home : record.homes) homes[home.index] = home.node;
+  return static_cast<std::size_t>(std::ranges::count_if(homes, [&](const auto& home) {
+    const auto node = state.nodes.find(home.second);
+    return node != state.nodes.end() && node->second.maintenance == Maintenance::Draining;
+  }));
+}
+
 }  // namespace
 
 bool needs_operator(const ClusterState& state, const WorkloadSpec& spec) {
@@ -70,17 +80,9 @@ std::size_t AvailabilityChecker::required(const ClusterState& state,
   const bool one_per_node = spec->port != 0 || spec->on_every_node || spec->group;
   std::size_t wanted = spec->on_every_node ? nodes : record.replicas();
   wanted = one_per_node ? std::min(wanted, nodes) : nodes == 0 ? 0 : wanted;
-  // An instance with data waits for its drained node: that comes back, and no other has the data.
-  if (is_replaced_at_home(record)) {
-    std::map<std::uint32_t, NodeName> homes;
-    for (const IndexHome& home : record.homes) homes[home.index] = home.node;
-    const auto away = std::ranges::count_if(homes, [&](const auto& home) {
-      const auto node = state.nodes.find(home.second);
-      return node != state.nodes.end() && node->second.maintenance == Maintenance::Draining;
-    });
-    const std::size_t all = record.replicas();
-    wanted = std::min(wanted, all - std::min(all, static_cast<std::size_t>(away)));
-  }
+  const std::size_t all = record.replicas();
+  if (is_replaced_at_home(record))
+    wanted = std::min(wanted, all - std::min(all, drained_homes(state, record)));
   // A rollout that has no room beside the old instances stops one of them first.
   if (one_per_node && record.roll.open() && wanted != 0) --wanted;
   return spec->floating_address ? std::min<std::size_t>(wanted, 1) : wanted;
@@ -159,7 +161,9 @@ void AvailabilityChecker::observe(bool calm) {
     const std::size_t actual = serving(record);
     const std::size_t least = required(state, record);
     const bool is_short = actual < least && !is_held_with_alert(state, record, least - actual);
-    const bool wanted = record.spec.on_every_node ? least != 0 : record.replicas() != 0;
+    const std::size_t planned =
+        class_of(record.spec) == WorkloadClass::Local ? drained_homes(state, record) : 0;
+    const bool wanted = record.spec.on_every_node ? least != 0 : record.replicas() > planned;
     const bool silent = actual == 0 && wanted && !fires(state, "workload", name);
     watched.short_since = is_short ? std::min(watched.short_since, now) : kNever;
     watched.down_since = actual == 0 && wanted ? std::min(watched.down_since, now) : kNever;

@@ -10,6 +10,7 @@
 
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
+#include "base/model/policy.h"
 #include "tests/sim/world/world.h"
 
 namespace muster::sim {
@@ -23,6 +24,7 @@ struct Heals : testing::Test {
     spec.name = name;
     spec.command = {"service"};
     spec.replicas = replicas;
+    spec.data = DataKind::None;
     spec.readiness.emplace().kind = ProbeKind::Exec;
     spec.readiness->command = {"ready"};
     return spec;
@@ -149,14 +151,17 @@ TEST_F(Heals, AReplacementThatFailsBecauseOfItsNodeGetsASecondInstance) {
 TEST_F(Heals, ASingleInstanceThatHasBeenReadyStaysAndPagesWithinAMinute) {
   for (const bool exclusive : {false, true}) {
     for (std::set<NodeName>* sick : {&unready, &crashing}) {
-      form({on_n4(service("web"), exclusive)});
+      WorkloadSpec spec = on_n4(service("web"), exclusive);
+      spec.data.reset();
+      form({spec});
       const auto before = processes();
       sick->insert("n4");
       if (sick == &crashing) crash_all();
       world->run_for(45s);
       EXPECT_NE(alert("WorkloadDown"), "");
       EXPECT_TRUE(world->run_until(
-          [&] { return alert("WorkloadDown").find(kUnreadyRemedy) != std::string::npos; }, 15s))
+          [&] { return alert("WorkloadDown").find(why_left_alone(spec)) != std::string::npos; },
+          15s))
           << alert("WorkloadDown");
       world->run_for(10min);
       EXPECT_EQ(extra(), 0U);
@@ -183,17 +188,20 @@ TEST_F(Heals, AnExclusiveProcessIsNotStoppedInItsFirstStartOnANode) {
   world->run_for(10min);
   EXPECT_EQ(nodes_of(), Nodes{"n5"});
   EXPECT_EQ(extra(), 1U);
-  EXPECT_NE(alert("WorkloadDown").find(kUnreadyRemedy), std::string::npos);
+  EXPECT_NE(alert("WorkloadDown").find(why_left_alone(service("web"))), std::string::npos);
 }
 
 TEST_F(Heals, AnInstanceWithAVolumeGetsNoSecondOneWhileItRuns) {
   for (const std::uint32_t replicas : {1U, 2U}) {
     WorkloadSpec notes = on_n4(service("web", replicas));
     notes.host_volumes = {"data"};
+    notes.data.reset();
     notes.port = 8080;
     form({notes});
     unready = {replicas == 1 ? "n5" : "n6"};
     world->power_off("n4");
+    world->run_for(20s);
+    world->write(world->coordinator(), ForgetNode{"n4"});
     world->run_for(10min);
     EXPECT_EQ(nodes_of(), replicas == 1 ? Nodes{"n5"} : (Nodes{"n5", "n6"}));
     EXPECT_EQ(extra(), 1U);
@@ -448,6 +456,7 @@ TEST_F(Heals, ASickNodeLosesAllItsWorkAndIsThenChosenLast) {
 TEST_F(Heals, AWorkloadWithLocalDataOrWithHealingDisabledIsNotMoved) {
   WorkloadSpec with_data = on_n4(service("db"));
   with_data.host_volumes = {"data"};
+  with_data.data.reset();
   WorkloadSpec off = on_n4(service("web"));
   off.restart.elsewhere = false;
   form({with_data, off});
@@ -462,6 +471,7 @@ TEST_F(Heals, AWorkloadWithLocalDataOrWithHealingDisabledIsNotMoved) {
 TEST_F(Heals, AnIndexStaysWithItsDataThroughRebootsAndARestart) {
   WorkloadSpec spec = service("web", 3);
   spec.host_volumes = {"data"};
+  spec.data.reset();
   spec.port = 80;
   form({spec});
   const auto indexes = [&] {

@@ -102,7 +102,9 @@ TEST_F(ProblemsTest, AWorkloadLostWithItsNodeIsPartOfTheNodesProblem) {
   const std::vector<ClusterProblem> all = problems();
   ASSERT_EQ(all.size(), 1U);
   EXPECT_TRUE(all[0].is_outage);
-  EXPECT_EQ(all[0].affected.at(0).name + ": " + all[0].affected.at(0).note, "web: 0 of 1 ready");
+  EXPECT_EQ(all[0].affected.at(0).name + ": " + all[0].affected.at(0).note,
+            "web: 0 of 1 ready, its data is on n1, so it starts nowhere else: bring n1 back, or "
+            "start it without the data by `muster node forget n1`");
 }
 
 TEST_F(ProblemsTest, TheCauseOfAnUnplaceableWorkloadNamesOnlyEligibleNodes) {

@@ -286,7 +286,7 @@ TEST_F(PlacementTest, ASurplusCopyThatCannotRunIsGivenUpFirst) {
 
 TEST_F(PlacementTest, ACopyOnANodeThatLeftIsForgottenAndPlacedElsewhere) {
   node("n1");
-  ASSERT_TRUE(put(PutWorkload{spec("web", 1)}));
+  ASSERT_TRUE(put(PutWorkload{stateless("web")}));
   settle();
   node("n2");
   ASSERT_TRUE(put(NodeLeft{"n1"}));
@@ -325,7 +325,7 @@ TEST_F(PlacementTest, ADoneJobIsNotDoneAgainWhateverBecomesOfItsNode) {
 
 TEST_F(PlacementTest, AnUnfinishedJobIsDoneElsewhere) {
   node("n1");
-  ASSERT_TRUE(put(PutWorkload{spec("job", 1)}));
+  ASSERT_TRUE(put(PutWorkload{stateless("job")}));
   settle();
   node("n2");
   ASSERT_TRUE(put(NodeFailed{"n1", ""}));

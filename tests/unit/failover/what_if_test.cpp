@@ -37,6 +37,7 @@ struct WhatIfTest : testing::Test {
     WorkloadSpec spec;
     spec.name = "db";
     spec.command = {"/bin/db"};
+    spec.data = DataKind::None;
     spec.constraints = {{"zone", true, zone}};
     spec.readiness.emplace().period = std::chrono::seconds(3);
     return spec;

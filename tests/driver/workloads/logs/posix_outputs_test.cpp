@@ -86,7 +86,8 @@ TEST_F(Outputs, RelayOutlivesTheAgentAndExitsWithTheLastWriter) {
     PosixOutputs outputs(OUTPUT_RELAY, options());
     process = run(outputs, "echo begin; while [ ! -e " + dir_.file("go") +
                                " ]; do sleep 0.01; done; echo end; exec sleep 1000");
-    EXPECT_EQ(relays().size(), 1U);
+    // posix_spawn() returns before the kernel shows the new command line.
+    EXPECT_TRUE(eventually([&] { return relays().size() == 1; }));
   }
   write_file(dir_.file("go"), "");
   EXPECT_TRUE(eventually([&] { return log() == "begin\nend\n"; })) << log();

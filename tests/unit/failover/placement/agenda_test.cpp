@@ -163,6 +163,7 @@ TEST_F(RandomEventsTest, ALargeDeploymentTakesSeveralPlansAndHoldsUpNoFailover) 
     wanted.name = name;
     wanted.command = {"service"};
     wanted.replicas = replicas;
+    wanted.data = DataKind::None;
     ASSERT_TRUE(put(PutWorkload{wanted}));
   };
   Planner planner;

@@ -149,7 +149,7 @@ TEST_F(BrakeTest, SettingTheClockBackPreventsNeitherEngagingNorReleasing) {
 }
 
 TEST_F(BrakeTest, MovesBeyondTheRateLimitWaitAndHigherPrioritiesGoFirst) {
-  WorkloadSpec high = spec("zigh", 1);
+  WorkloadSpec high = stateless("zigh");
   high.priority = 1;
   run(high);
   context.brakes.moves_per_minute = 2;
@@ -183,7 +183,7 @@ struct FlapTest : PlanTest {
 };
 
 TEST_F(FlapTest, AFlappingWorkloadStaysUntilTheWindowEndsOrAnOperatorAcknowledges) {
-  run(spec("web", 1));
+  run(stateless("web"));
   const WallTime first = wall + 1s;
   fail_and_return(where("web")[0]);
   fail_and_return(where("web")[0]);
@@ -217,7 +217,7 @@ TEST_F(FlapTest, AFlappingGroupDoesNotFailOverButCanBeDrained) {
 
 TEST_F(FlapTest, ASilentNodeIsTheLastChoiceForALostInstance) {
   context.silent = {"n1", "n2"};
-  run(spec("web", 1));
+  run(stateless("web"));
   ASSERT_EQ(where("web"), Names{"n1"}) << "it was not lost";
   fails("n1");
   const auto next = [&] { return only<PlaceInstance>(plan(state, wall, context).commands).at(0); };

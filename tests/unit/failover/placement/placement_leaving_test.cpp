@@ -44,7 +44,7 @@ TEST_F(LeavingTest, AllInstancesAreReplacedAtOnce) {
 
 TEST_F(LeavingTest, AnInstanceThatFitsNowhereStopsAtOnceAndIsUnplaceable) {
   node("n1");
-  ASSERT_TRUE(put(PutWorkload{spec("web", 1)}));
+  ASSERT_TRUE(put(PutWorkload{stateless("web")}));
   settle();
   leave("n1");
   const auto stopped = only<StopInstance>(step());

@@ -17,7 +17,7 @@ TEST_F(MaintenancePlanTest, ACordonedNodeKeepsItsInstancesAndTakesNoMore) {
 
 TEST_F(MaintenancePlanTest, InADrainTheReplacementIsReadyFirst) {
   nodes(2);
-  run(spec("web", 1));
+  run(stateless("web"));
   drain("n1");
   EXPECT_EQ(stopped(), Ids{});
   EXPECT_TRUE(waits("web", "1 instance on nodes that are draining"));

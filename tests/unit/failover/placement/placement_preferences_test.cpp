@@ -11,7 +11,7 @@ struct OnReturnTest : PlanTest {
   void replace(std::optional<OnReturn> rule) {
     state = {};
     nodes(2);
-    WorkloadSpec web = without_healing(spec("web", 1));
+    WorkloadSpec web = without_healing(stateless("web"));
     web.on_return = rule;
     run(web);
     wall += 1min;
@@ -43,7 +43,7 @@ TEST_F(OnReturnTest, AfterALongAbsenceTheReplacementMayHaveServedLonger) {
   for (const auto& [age, ends] : {std::pair{30min, 1U}, std::pair{90min, 2U}}) {
     state = {};
     nodes(2);
-    run(spec("web", 1));
+    run(stateless("web"));
     wall += age;
     fails("n1");
     finish();
@@ -75,7 +75,7 @@ TEST_F(OnReturnTest, AReplacementThatHasNeverServedStopsBesideAnUnreadyOriginal)
 
 TEST_F(OnReturnTest, ByDefaultAnOriginalThatBecameReadyLaterStops) {
   nodes(2);
-  now(PutWorkload{spec("web", 1)});
+  now(PutWorkload{stateless("web")});
   turn();
   fails("n1");
   finish();
@@ -87,7 +87,7 @@ TEST_F(OnReturnTest, ByDefaultAnOriginalThatBecameReadyLaterStops) {
 
 TEST_F(OnReturnTest, WorkLeavesANodeThatHasUsedHalfOfItsFlapBudget) {
   nodes(2);
-  run(spec("web", 1));
+  run(stateless("web"));
   for (std::uint32_t failures = 1; failures <= context.brakes.flaps / 2; ++failures) {
     EXPECT_EQ(where("web"), Names{"n1"}) << failures;
     wall += 10s;
@@ -114,7 +114,7 @@ TEST_F(OnReturnTest, NeitherInstanceStopsBeforeTheOtherIsReady) {
 
 TEST_F(OnReturnTest, TheBestScoreIsThatOfTheNodeWithLessReserved) {
   replace(OnReturn::BestScore);
-  run(spec("other", 1));
+  run(stateless("other"));
   returns("n1");
   EXPECT_EQ(stopped(), Ids{2});
 }
@@ -306,7 +306,8 @@ TEST_F(PlacementPreferencesTest, AVolumeBindsAWorkloadToTheNodesThatHaveIt) {
   EXPECT_EQ(where("db"), Names{"n2"});
   fails("n2");
   finish();
-  EXPECT_EQ(state.unplaceable.at("db")[0], "n1: it does not have the volume data");
+  EXPECT_TRUE(state.unplaceable.at("db").at(0).starts_with("its data is on n2"));
+  EXPECT_EQ(state.unplaceable.at("db").at(1), "n1: it does not have the volume data");
 }
 
 TEST_F(PlacementPreferencesTest, AfterWaitsForAReadyInstanceAnActiveMemberOrASuccess) {

@@ -19,6 +19,7 @@ struct RestartLimitsTest : StateTest {
   }
   void apply_web(std::uint32_t replicas, std::uint32_t moves) {
     WorkloadSpec web = spec("web", replicas);
+    web.data = DataKind::None;
     web.restart.attempts = 3;
     web.restart.moves = moves;
     ASSERT_TRUE(put(PutWorkload{web}));

@@ -9,7 +9,7 @@ using PlacementScarcityTest = StateTest;
 
 TEST_F(PlacementScarcityTest, TheLastRoomGoesToAWorkloadThatHasLostAllItsInstances) {
   node("n1", "a", {200, 1000});
-  ASSERT_TRUE(put(PutWorkload{spec("wiki", 1)}));
+  ASSERT_TRUE(put(PutWorkload{stateless("wiki")}));
   settle();
   node("n2", "b", {200, 1000});
   ASSERT_TRUE(put(PutWorkload{spec("api", 2)}));

@@ -5,6 +5,7 @@
 #include "failover/placement/placer.h"
 #include "failover/placement/trimmer.h"
 #include "failover/rollout/judge.h"
+#include "failover/rollout/planner.h"
 #include "tests/unit/failover/plan_fixture.h"
 
 namespace muster::failover {

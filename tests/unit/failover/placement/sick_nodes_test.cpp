@@ -249,7 +249,7 @@ TEST_F(SickNodesTest, AHandOverThatFailedIsNotRepeatedUntilTheOperatorAsksAgain)
 
 TEST_F(SickNodesTest, ALostInstanceIsReplacedBesideACanaryThatIsNotReady) {
   nodes(3);
-  WorkloadSpec web = spec("web", 1);
+  WorkloadSpec web = stateless("web");
   apply_and_run(web);
   web.command = {"unready"};
   apply_and_run(web);
@@ -260,8 +260,8 @@ TEST_F(SickNodesTest, ALostInstanceIsReplacedBesideACanaryThatIsNotReady) {
 
 TEST_F(SickNodesTest, ALostInstanceIsReplacedAlthoughItsDependencyWasRemoved) {
   nodes(2);
-  apply_and_run(spec("db", 1));
-  WorkloadSpec web = spec("web", 1);
+  apply_and_run(stateless("db"));
+  WorkloadSpec web = stateless("web");
   web.after = {"db"};
   apply_and_run(web);
   ASSERT_TRUE(put(StopWorkload{"db"}));

@@ -447,6 +447,7 @@ TEST_F(RolloutTest, TheAutoscaledCountIsIndependentOfRevisions) {
 
 TEST_F(RolloutTest, ALabelOrNoExecuteMovesInstancesButNoScheduleDoesNot) {
   web.replicas = 1;
+  web.data = DataKind::None;
   web.constraints = {{"disk", false, "hdd"}};
   run(web);
   now(MarkNode{"n1", {}, {{"gpu"}}});

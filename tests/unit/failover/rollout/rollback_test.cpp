@@ -115,7 +115,7 @@ TEST_F(RollbackTest, AChangeDuringARestartKeepsNoOldInstance) {
 }
 
 TEST_F(RollbackTest, AJobThatFailedIsRunAgain) {
-  ASSERT_TRUE(put(PutWorkload{spec("job", 1)}));
+  ASSERT_TRUE(put(PutWorkload{stateless("job")}));
   step();
   InstanceStatus ended{.instance = 1, .phase = Phase::Done, .at = wall, .why = "exit status 3"};
   ended.failed = true;

@@ -123,10 +123,10 @@ TEST_F(CommandsTest, NothingIsPlacedOnANodeThatIsNotAlive) {
 
 TEST_F(CommandsTest, AWorkloadStoppedAndAppliedAgainDoesNotTakeItsOldCopiesBack) {
   node("n1");
-  ASSERT_TRUE(put(PutWorkload{spec("web", 1)}));
+  ASSERT_TRUE(put(PutWorkload{stateless("web")}));
   settle();
   ASSERT_TRUE(put(StopWorkload{"web"}));
-  ASSERT_TRUE(put(PutWorkload{spec("web", 1)}));
+  ASSERT_TRUE(put(PutWorkload{stateless("web")}));
   EXPECT_EQ(placement(1).wanted, Wanted::Stop);
   EXPECT_EQ(only<PlaceInstance>(step()).size(), 1U);
   agents_obey();

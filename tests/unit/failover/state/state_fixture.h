@@ -52,6 +52,12 @@ struct StateTest : testing::Test {
     made.resources = {100, 100};
     return made;
   }
+  // A single instance that may move.
+  static WorkloadSpec stateless(const std::string& name) {
+    WorkloadSpec made = spec(name, 1);
+    made.data = DataKind::None;
+    return made;
+  }
   // Plans once and applies the decisions; returns them.
   std::vector<CommandBody> step() {
     Plan decisions = plan(state, wall, {.version = rules});

@@ -108,6 +108,7 @@ struct CoordinatorTest : testing::Test {
     WorkloadSpec web;
     web.name = "web";
     web.command = {"/bin/web"};
+    web.data = DataKind::None;
     ASSERT_TRUE(failover::apply(state, ++index, Command{PutWorkload{web}, WallTime{}, {}}));
     coordinator.on_state(state);
     settle();

@@ -57,8 +57,7 @@ class PlanningRound {
   std::map<std::string, NodeName> ended_on_;  // of exclusive workloads, in this plan
   std::size_t instances_read_ = 0;
   std::map<Turn, const WorkloadRecord*> reopened_;  // not planned yet
-  std::set<std::string>
-      made_room_;  // Workloads in which an instance of an earlier revision has just stopped.
+  std::set<std::string> made_room_;    // an instance of an earlier revision has just stopped
   std::set<std::string> wholly_lost_;  // when the plan began
 };
 
@@ -76,8 +75,7 @@ Plan PlanningRound::run() {
     return one->spec.priority != 0 || made_room_.contains(one->spec.name) ||
            wholly_lost_.contains(one->spec.name);
   });
-  std::sort(listed.begin(), others,
-            [&](const auto* a, const auto* b) { return turn_of(*a) < turn_of(*b); });
+  std::ranges::sort(listed.begin(), others, {}, [&](const auto* one) { return turn_of(*one); });
   const auto& on_workload = draft_.context().on_workload;
   for (auto next = listed.begin(); next != listed.end() || !reopened_.empty();) {
     const bool cuts_in =
@@ -102,10 +100,9 @@ Plan PlanningRound::run() {
 // Workloads that have instances may need a failover, so they have a higher limit, and no limit if
 // they have a lease.
 bool PlanningRound::postpones(const WorkloadRecord& record) {
-  const std::string& workload = record.spec.name;
-  const bool runs = !draft_.occupancy().instances_of(workload).empty();
+  const bool runs = !draft_.occupancy().instances_of(record.spec.name).empty();
   if (!draft_.is_full(runs) || (runs && lease_of(record.spec) != Duration{0})) return false;
-  agenda_.keep(workload);
+  agenda_.keep(record.spec.name);
   draft_.plan().incomplete = true;
   return true;
 }
@@ -225,8 +222,9 @@ void PlanningRound::forget_ended() {
   std::set<std::string> changed;
   for (const InstanceId id : agenda_.departing()) {
     const Placement& placement = draft_.state().placements.at(id);
-    const auto node = draft_.state().nodes.find(placement.node);
-    const bool left = node == draft_.state().nodes.end() || node->second.state == NodeState::Left;
+    const NodeRecord* node = draft_.occupancy().node(placement.node);
+    const bool left =
+        node == nullptr || (node->state == NodeState::Left && !may_run_unfenced(placement));
     const bool over = placement.status.phase == Phase::Stopped || done(placement);
     if (holds_successor_back(draft_.state(), placement)) continue;
     if (left && !(done(placement) && placement.wanted == Wanted::Run)) {
@@ -290,7 +288,7 @@ void PlanningRound::update_leases(const WorkloadRecord& record) {
       draft_.decide(SetFencing{placement.instance, !placement.fencing.is_off()}, {&placement});
       continue;
     }
-    if (!placement.active && placement.status.newest_peer == 0 && !placement.promisers) continue;
+    if (placement.lease == Duration{0}) continue;
     BoxedOptional<Promisers> next =
         next_promisers(draft_.state(), placement, draft_.placed(), draft_.context().is_gone);
     if (next != placement.promisers)

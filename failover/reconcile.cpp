@@ -37,8 +37,8 @@ NodeInfo as_said(const NodeRecord& node) {
 }
 
 // Those that are lost come last: one may be back while a hook runs.
-std::vector<std::string> other_members(const ClusterState& state, const Placement& member,
-                                       Placements group) {
+std::vector<std::string> other_members(const ClusterState& state, const Placement& member) {
+  Placements group = placements_of(state, member.workload);
   std::ranges::stable_partition(group, [](const Placement* one) { return !one->lost; });
   std::vector<std::string> hosts;
   for (const Placement* other : group) {
@@ -134,9 +134,7 @@ std::optional<rpc::Assignment> assignment_of(const ClusterState& state,
   item.fencing = placement.fencing;
   item.pins = placement.pins;
   item.turn = placement.turn;
-  if (item.spec.group) {
-    item.members = other_members(state, placement, placements_of(state, placement.workload));
-  }
+  if (item.spec.group) item.members = other_members(state, placement);
   add_peers(state, placement, item);
   return item;
 }
@@ -171,10 +169,7 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
       status = found->second.status;
       status.paused = paused;
     }
-    if (found->second.status == status || told) continue;
-    fresh.push_back(status);
-    // Older agents report an unknown outcome as a success.
-    if (status.phase == Phase::Done && status.why == kUnwatched) fresh.back().failed = true;
+    if (found->second.status != status && !told) fresh.push_back(std::move(status));
   }
   return fresh;
 }

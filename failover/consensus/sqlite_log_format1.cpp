@@ -50,14 +50,7 @@ Status read_snapshot(SqliteDatabase& database, Found& found) {
   found.snapshot = {read->uint64(0), read->uint64(1), read->uint64(2), {}};
   const std::uint64_t wanted = read->uint64(3);
   found.data = read->bytes(4);
-  auto servers = database.prepare("SELECT id, address, voter FROM servers ORDER BY position");
-  if (!servers) return tl::unexpected(servers.error());
-  auto server = servers->step();
-  for (; server && *server; server = servers->step()) {
-    found.snapshot.configuration.push_back(
-        {servers->uint64(0), servers->bytes(1), servers->int64(2) != 0});
-  }
-  if (!server) return tl::unexpected(server.error());
+  if (Status ok = read_servers(database, found.snapshot); !ok) return ok;
   Checksum sum;
   add_snapshot(sum, found.snapshot);
   if (found.snapshot.index == 0 || wanted != sum.add(found.data).value()) {

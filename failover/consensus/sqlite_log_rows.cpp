@@ -176,6 +176,15 @@ Result<std::optional<StateRow>> read_state(SqliteDatabase& database) {
   return std::optional<StateRow>(std::move(state));
 }
 
+Status read_servers(SqliteDatabase& database, raft::SnapshotMeta& meta) {
+  auto read = database.prepare("SELECT id, address, voter FROM servers ORDER BY position");
+  if (!read) return tl::unexpected(read.error());
+  auto row = read->step();
+  for (; row && *row; row = read->step())
+    meta.configuration.push_back({read->uint64(0), read->bytes(1), read->int64(2) != 0});
+  return row ? Status() : tl::unexpected(row.error());
+}
+
 Result<std::optional<SnapshotRow>> read_snapshot(SqliteDatabase& database) {
   auto read = database.prepare(
       "SELECT idx, term, configuration_idx, generation, bytes, sum, write, checksum FROM snapshot");
@@ -189,14 +198,7 @@ Result<std::optional<SnapshotRow>> read_snapshot(SqliteDatabase& database) {
                   read->uint64(5),
                   read->uint64(6)};
   const std::uint64_t wanted = read->uint64(7);
-  auto servers = database.prepare("SELECT id, address, voter FROM servers ORDER BY position");
-  if (!servers) return tl::unexpected(servers.error());
-  auto server = servers->step();
-  for (; server && *server; server = servers->step()) {
-    row.meta.configuration.push_back(
-        {servers->uint64(0), servers->bytes(1), servers->int64(2) != 0});
-  }
-  if (!server) return tl::unexpected(server.error());
+  if (Status ok = read_servers(database, row.meta); !ok) return tl::unexpected(ok.error());
   if (row.meta.index == 0 || wanted != checksum(row)) {
     return wrong("the snapshot at index " + std::to_string(row.meta.index) +
                  " does not match its checksum");

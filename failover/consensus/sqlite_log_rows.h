@@ -76,6 +76,7 @@ class LogRows {
 // Reads rows, each checked against its checksum. What is wrong is told with DataLoss and a text
 // that names the row and neither the file nor the way out; what SQLite says has both.
 [[nodiscard]] Result<std::optional<StateRow>> read_state(SqliteDatabase& database);
+[[nodiscard]] Status read_servers(SqliteDatabase& database, raft::SnapshotMeta& meta);
 [[nodiscard]] Result<std::optional<SnapshotRow>> read_snapshot(SqliteDatabase& database);
 [[nodiscard]] Result<std::string> read_pieces(SqliteDatabase& database, const SnapshotRow& row);
 struct EntryRows {

@@ -79,8 +79,8 @@ bool Healer::is_late(const Placement& placement, WallTime not_before, Duration a
 // --- existing second instances ---
 
 void Healer::settle(bool spares_standbys) {
-  const auto is_open = [](const Placement& placement) {
-    return placement.is_second && placement.wanted == Wanted::Run;
+  const auto is_open = [](const Placement& one) {
+    return one.is_second && one.wanted == Wanted::Run;
   };
   for (const InstanceId id : instances_that(draft_.placed(), is_open))
     settle(*find(id), spares_standbys);
@@ -337,11 +337,8 @@ void Healer::place_seconds() {
   if (candidates.empty()) return;
   draft_.keep_on_agenda();
   const auto has_lease = [](const Placement* placement) { return placement->status.pid != 0; };
-  // The successor's time begins when the end of its predecessor is committed, which is after this
-  // plan.
-  const auto has_just_ended = [](const Placement* placement) {
-    return placement->status.phase == Phase::Stopped;
-  };
+  // The successor's time begins when its predecessor's end is committed, after this plan.
+  const auto has_just_ended = [](const auto* one) { return one->status.phase == Phase::Stopped; };
   if (record_.spec.exclusive &&
       (std::ranges::any_of(draft_.instances().stopping, has_lease) ||
        std::ranges::any_of(placements_of(draft_.state(), record_.spec.name), has_just_ended)))

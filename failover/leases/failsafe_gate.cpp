@@ -17,9 +17,6 @@ constexpr int kWaitsForConfirmation = 5;  // each lasts about one lease
 }  // namespace
 
 void FailsafeGate::follow(const Placement* was, const Placement* is) {
-  if (was != nullptr) unfenced_.erase(was->instance);
-  if (is != nullptr && is->wanted == Wanted::Stop && may_run_unfenced(*is))
-    unfenced_.insert(is->instance);
   if (was != nullptr && was->promisers) {
     for (const std::string& ip : was->promisers->addresses) {
       holders_[ip].erase(was->instance);
@@ -30,24 +27,20 @@ void FailsafeGate::follow(const Placement* was, const Placement* is) {
   for (const std::string& ip : is->promisers->addresses) holders_[ip].insert(is->instance);
 }
 
-// True if another instance may have the address. The lease excludes neither an instance that takes
-// the address over on its own, nor an instance of another workload.
-bool FailsafeGate::is_address_in_doubt(const ClusterState& state, const Placement& successor,
-                                       const WorkloadSpec& spec) const {
-  if (spec.floating_address && !unfenced_.empty()) return true;
-  if (spec.without_quorum == WithoutQuorum::Takeover &&
-      std::ranges::any_of(placements_of(state, successor.workload),
-                          [&](const Placement* one) { return is_out_of_reach(state, *one); }))
-    return true;
-  return std::ranges::any_of(floating_ips(spec), [&](const IpAddress& ip) {
+// Returns an instance of another workload that may have one of the addresses, or null.
+const Placement* FailsafeGate::other_holder(const ClusterState& state, const WorkloadSpec& spec,
+                                            bool (&may_hold)(const Placement&)) const {
+  for (const IpAddress& ip : floating_ips(spec)) {
     const auto holders = holders_.find(ip.text());
-    return holders != holders_.end() && std::ranges::any_of(holders->second, [&](InstanceId id) {
-             const auto holder = state.placements.find(id);
-             return holder != state.placements.end() &&
-                    holder->second.workload != successor.workload &&
-                    may_stay_active(holder->second);
-           });
-  });
+    if (holders == holders_.end()) continue;
+    for (const InstanceId id : holders->second) {
+      const auto one = state.placements.find(id);
+      if (one != state.placements.end() && one->second.workload != spec.name &&
+          may_hold(one->second))
+        return &one->second;
+    }
+  }
+  return nullptr;
 }
 
 FailsafeGate::Verdict FailsafeGate::check(const ClusterState& state, const Placement& successor,
@@ -58,8 +51,14 @@ FailsafeGate::Verdict FailsafeGate::check(const ClusterState& state, const Place
   if (ask.promised && record->second.holder_unknown)
     return {"an instance from before the restore may still be active"};
   const WorkloadSpec& spec = spec_of(record->second, successor.revision);
-  Verdict verdict{.unproven = is_address_in_doubt(state, successor, spec)};
+  if (const Placement* other = other_holder(state, spec, may_run_unfenced))
+    return {unfenced_holder_text(*other)};
   const Placements all = placements_of(state, successor.workload);
+  // The lease does not exclude an instance that takes the address over on its own.
+  const auto is_away = [&](const Placement* one) { return is_out_of_reach(state, *one); };
+  Verdict verdict{.unproven = other_holder(state, spec, may_stay_active) != nullptr ||
+                              (spec.without_quorum == WithoutQuorum::Takeover &&
+                               std::ranges::any_of(all, is_away))};
   for (const Placement* holder : all) {
     if (holder->instance == successor.instance || !may_stay_active(*holder)) continue;
     const Kind fence = fence_of(state, *holder, successor, all).kind;

@@ -30,14 +30,13 @@ class FailsafeGate {
   void follow(const Placement* was, const Placement* is);
 
  private:
-  [[nodiscard]] bool is_address_in_doubt(const ClusterState& state, const Placement& successor,
-                                         const WorkloadSpec& spec) const;
+  [[nodiscard]] const Placement* other_holder(const ClusterState& state, const WorkloadSpec& spec,
+                                              bool (&may_hold)(const Placement&)) const;
 
   using SinceByToken = std::map<std::uint64_t, Instant>;  // keyed by a holder's fencing token
   SinceByToken withheld_;     // since when a promise to the holder is known to be withheld
   SinceByToken unconfirmed_;  // since when the order to stop has not been confirmed
   std::map<std::string, std::set<InstanceId>> holders_;  // by each address in Promisers::addresses
-  std::set<InstanceId> unfenced_;  // unwanted, but they may go on with addresses that are not known
 };
 
 }  // namespace muster::failover

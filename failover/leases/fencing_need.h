@@ -3,7 +3,6 @@
 // Pure. Fencing protects only a successor, so it is off while there can be none.
 #pragma once
 
-#include "base/model/cluster_state.h"
 #include "base/model/instance_index.h"
 
 namespace muster::failover {

@@ -170,9 +170,16 @@ BoxedOptional<Promisers> next_promisers(const ClusterState& state, const Placeme
                                         const Placements& all, const IsGone& is_gone) {
   const bool is_promoted = holder.status.newest_peer != 0;
   const WorkloadSpec& spec = spec_of(state.workloads.at(holder.workload), holder.revision);
-  if (!is_promoted && (!holder.active || spec.without_quorum != WithoutQuorum::Stay)) return {};
   const Promisers before = holder.promisers.value_or({});
   Promisers next = before;
+  if (next.addresses.empty()) {
+    for (const IpAddress& ip : floating_ips(spec)) next.addresses.push_back(ip.text());
+  }
+  if (!is_promoted && (!holder.active || spec.without_quorum != WithoutQuorum::Stay)) {
+    // An instance that is not fenced keeps its addresses without any promise.
+    if (!may_run_unfenced(holder) || next.addresses.empty()) return {};
+    return Promisers{.addresses = std::move(next.addresses)};
+  }
   next.members = is_promoted ? promisers_of(state, holder, all) : std::vector<Promiser>();
   if (next.members.size() > rpc::kLeasePeersMax) next.members.resize(rpc::kLeasePeersMax);
   if (next.members == before.members && has_confirmed(state, holder, before))
@@ -186,9 +193,6 @@ BoxedOptional<Promisers> next_promisers(const ClusterState& state, const Placeme
   }
   if (before.version == 0 || needs_confirmation(before.members, next.members))
     next.version = std::max(before.version, state.index) + 1;
-  if (next.addresses.empty()) {
-    for (const IpAddress& ip : floating_ips(spec)) next.addresses.push_back(ip.text());
-  }
   return next;
 }
 

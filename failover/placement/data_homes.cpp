@@ -219,6 +219,12 @@ bool DataHomes::needs(const NodeName& node) const {
          is_awaited(node, nullptr);
 }
 
+bool DataHomes::needs_new_revision() const {
+  return std::ranges::any_of(vacancies_, [&](const Vacancy& one) {
+    return one.is_bound && one.predecessor == nullptr && is_closed_to(one, record_.roll.stable);
+  });
+}
+
 NodeName DataHomes::absent_home() const {
   for (const Vacancy& one : vacancies_) {
     if (one.is_bound && !takes_successor(*draft_.occupancy().node(one.home))) return one.home;

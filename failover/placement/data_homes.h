@@ -37,6 +37,8 @@ class DataHomes {
   [[nodiscard]] bool needs(const NodeName& node) const;           // some index can run nowhere else
   // Returns a node that a bound index waits for, because it is away or draining; empty if none.
   [[nodiscard]] NodeName absent_home() const;
+  // Whether a bound index is vacant whose data only the newest revision may use.
+  [[nodiscard]] bool needs_new_revision() const;
   // Explains why the next instance does not start on another node; empty if it may.
   [[nodiscard]] std::string why_nowhere_else() const;
 

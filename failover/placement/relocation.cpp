@@ -16,8 +16,7 @@ constexpr std::size_t kNodesTriedMax = 8;
 
 class Relocation {
  public:
-  Relocation(PlanDraft& draft, const WorkloadRecord& record)
-      : draft_(draft), record_(record), all_(draft.placed()) {}
+  explicit Relocation(PlanDraft& draft) : draft_(draft) {}
 
   void follow_orders();
   void leave_faulty_nodes();
@@ -42,8 +41,8 @@ class Relocation {
   void move_unstartable(const Placement& placement);
 
   PlanDraft& draft_;
-  const WorkloadRecord& record_;
-  const Placements& all_;
+  const WorkloadRecord& record_ = draft_.workload();
+  const Placements& all_ = draft_.placed();
 };
 
 void Relocation::follow_orders() {
@@ -228,7 +227,7 @@ const Placement* with_duplicate_index(PlanDraft& draft, const WorkloadRecord& re
 }
 
 void find_displaced(PlanDraft& draft, const WorkloadRecord& record) {
-  Relocation relocation(draft, record);
+  Relocation relocation(draft);
   relocation.follow_orders();
   if (record.spec.job || record.spec.on_every_node) return;
   relocation.leave_faulty_nodes();

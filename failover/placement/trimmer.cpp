@@ -182,10 +182,8 @@ bool Trimmer::keeps_original(const WorkloadSpec& spec, const Placement& original
     case OnReturn::LongestRunning: return runs_since(original) < runs_since(replacement);
     case OnReturn::BestScore: break;
   }
-  if (!draft_.state().nodes.contains(original.node) ||
-      !draft_.state().nodes.contains(replacement.node)) {
-    return false;  // a finished job on a node that was removed
-  }
+  const auto& nodes = draft_.state().nodes;  // a finished instance may outlast its node
+  if (!nodes.contains(original.node) || !nodes.contains(replacement.node)) return false;
   return draft_.occupancy().without({&original, &replacement}, [&] {
     return draft_.occupancy().is_better(spec, original.node, replacement.node);
   });

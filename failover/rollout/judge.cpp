@@ -404,19 +404,17 @@ void RolloutJudge::conclude() {
   bool served = !has_active(record_.spec) || limits_.budget().wanted == 0;
   std::size_t healthy = 0;
   std::string left;
-  for (const Placements* some : {&instances.current, &instances.old}) {
-    for (const Placement* placement : *some) {
-      const bool aside = everywhere ? limits_.is_set_aside(*placement)
-                                    : (some == &instances.current &&
-                                       draft_.nodes().cut_off.contains(placement->node)) ||
-                                          (draft_.is_stuck() && placement->node == roll.refused_on);
-      const bool good =
-          is_new(record_, *placement) && placement->rollout_health == RolloutHealth::Healthy;
-      healthy += good;
-      served = served || placement->status.standing == Standing::Active;
-      whole = whole && (good || aside);
-      if (!good) left = ", but for " + instance_text(*placement);
-    }
+  for (const Placement* placement : instances.wanted()) {
+    const bool aside = everywhere ? limits_.is_set_aside(*placement)
+                                  : (draft_.nodes().cut_off.contains(placement->node) &&
+                                     std::ranges::contains(instances.current, placement)) ||
+                                        (draft_.is_stuck() && placement->node == roll.refused_on);
+    const bool good =
+        is_new(record_, *placement) && placement->rollout_health == RolloutHealth::Healthy;
+    healthy += good;
+    served = served || placement->status.standing == Standing::Active;
+    whole = whole && (good || aside);
+    if (!good) left = ", but for " + instance_text(*placement);
   }
   if (whole && served && !is_without_instances() &&
       (healthy >= limits_.budget().wanted || (healthy != 0 && instances.stopping.empty()))) {

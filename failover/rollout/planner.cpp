@@ -53,7 +53,7 @@ void RolloutPlanner::make_room_for_repair() {
   std::erase_if(idle, [&](const Placement* one) {
     return one->revision == record_.roll.stable || is_ready(*one) || one->active || done(*one);
   });
-  if (record_.roll.pause == Pause::No || idle.size() < 2)
+  if (record_.roll.pause == Pause::No || idle.size() < 2 || forbids_old_code(record_))
     std::erase_if(
         idle, [&](const Placement* placement) { return placement->revision == record_.revision; });
   std::erase_if(idle, [&](const Placement* placement) {
@@ -71,7 +71,8 @@ SurgeTally RolloutPlanner::count() {
   const WorkloadRollout& roll = record_.roll;
   SurgeTally tally{limits_.budget(), tally_of(record_, instances, draft_.nodes()),
                    instances.current.size(), roll.free()};
-  tally.may_add = limits_.may_add(tally.instances.fresh);
+  tally.may_add =
+      limits_.may_add(tally.instances.fresh) || DataHomes(draft_, record_).needs_new_revision();
   tally.passed_over = !roll.refused_on.empty();
   tally.is_blocked =
       roll.free() && has_no_new(tally.instances) && is_blocked(draft_, holds_, record_);

@@ -6,6 +6,7 @@
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/model/legacy_texts.h"
+#include "base/model/policy.h"
 #include "failover/state/applying.h"
 #include "failover/state/healing_records.h"
 #include "failover/state/revisions.h"
@@ -38,6 +39,16 @@ void add_home(std::vector<IndexHome>& homes, const IndexHome& home) {
   if (homes.size() > kIndexHomesMax) homes.erase(homes.begin());
 }
 
+// A lost instance that another has succeeded is no home any more: its data is older.
+void supersede_lost(ClusterState& state, const Placement& newer) {
+  edit_placements(
+      state, placements_of(state, newer.workload),
+      [&](const Placement& one) {
+        return one.lost && one.instance < newer.instance && one.index == newer.index;
+      },
+      [](Placement& one) { one.index.reset(); });
+}
+
 // Records the instance's start time and node in its workload, because the instance's own record
 // will no longer show that it is ready. Returns false if the instance did not count as ready.
 bool remember_readiness(ClusterState& state, const Placement& placement, WallTime at) {
@@ -54,6 +65,7 @@ bool remember_readiness(ClusterState& state, const Placement& placement, WallTim
   const bool ends = placement.lost ? is_0_13 : is_0_12 && placement.wanted == Wanted::Stop;
   const bool leaves_data = ends && has_data && has_served(placement);
   if (spec.job || (!counts && !leaves_data)) return false;
+  if (is_0_13 && class_of(record.spec) == WorkloadClass::Local) supersede_lost(state, placement);
   const StartTime time = counts ? next_start_time(record.start_time, placement) : record.start_time;
   const IndexHome home{placement.node, placement.index.value_or(0)};
   // Since 0.12 the order also shows which index was used last.

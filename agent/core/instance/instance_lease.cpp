@@ -42,7 +42,7 @@ void InstanceLease::adopt(const std::optional<failover::ResumedGuard>& guard) {
 void InstanceLease::on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
   const std::uint64_t before = lease_.token();
   lease_.on_answer(answer, sent_at, now);
-  has_held_ = !answer.taken && (has_held_ || lease_.held(now));
+  has_held_ = answer.refusal.empty() && (has_held_ || lease_.held(now));
   if (before != 0 && lease_.token() > before) hooks_.acquire_again();
 }
 

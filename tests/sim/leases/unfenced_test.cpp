@@ -87,6 +87,38 @@ TEST_F(Unfenced, AWorkloadThatIsAppliedAgainWaitsUntilTheSilentNodeIsForgotten) 
   EXPECT_TRUE(moves_from(home, 10s));
 }
 
+TEST_F(Unfenced, AnotherWorkloadWaitsForItsFloatingIp) {
+  for (const bool is_deleted : {false, true}) {
+    WorkloadSpec spec = pinned();
+    begin(spec);
+    world->partition({home});
+    world->run_for(5s);
+    spec.floating_address->ip = "10.9.0.77/24";
+    ASSERT_TRUE(is_deleted ? ask(StopWorkload{"db"}) : ask(PutWorkload{spec}));
+    WorkloadSpec other = exclusive();
+    other.name = "other";
+    ASSERT_TRUE(ask(PutWorkload{other}));
+    EXPECT_FALSE(world->run_until([&] { return !world->processes("other").empty(); }, 1min));
+    world->heal();
+    EXPECT_TRUE(world->run_until([&] { return !world->processes("other").empty(); }, 30s));
+    EXPECT_EQ(world->violation(), "");
+  }
+}
+
+TEST_F(Unfenced, AnInstanceThatARestoreDoesNotAdoptIsFencedAgain) {
+  WorkloadSpec spec = pinned();
+  begin(spec);
+  const ClusterState snapshot = *world->state();
+  spec.constraints = {{"node", true, "n5"}};
+  ASSERT_TRUE(ask(PutWorkload{spec}));
+  world->run_for(1min);
+  ASSERT_EQ(serving(), "n5");
+  world->exits_after = [](const WorkloadSpec&) { return Duration(1min); };
+  for (const char* master : {"n1", "n2", "n3"}) world->power_off(master);
+  world->refound_cluster("n1", snapshot);
+  EXPECT_TRUE(world->run_until([&] { return serving() == home; }, 2min));
+}
+
 TEST_F(Unfenced, AReleaseAndARestartKeepAnExclusiveInstanceOnItsNode) {
   WorkloadSpec spec = exclusive();
   spec.affinity = {{"node", true, "n5"}};

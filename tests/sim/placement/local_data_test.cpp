@@ -176,6 +176,26 @@ TEST_F(LocalData, APausedRolloutRepairsOnlyTheIndexesThatTheNewRevisionHasNotRun
   for (const NodeName& node : both) world->start(node);
   world->run_for(1min);
   EXPECT_EQ(old_instances(), untouched);
+  EXPECT_EQ(world->state()->placements.size(), 2U);
+}
+
+TEST_F(LocalData, ALostInstanceThatWasReplacedIsNoHome) {
+  WorkloadSpec spec = shop();
+  spec.data = DataKind::None;
+  begin(spec);
+  const NodeName first = home;
+  world->power_off(first);
+  world->run_for(30s);
+  ASSERT_TRUE(ask(PutWorkload{shop()}));
+  world->run_for(30s);
+  home = nodes().at(0);
+  world->leave(home);
+  world->run_for(10s);
+  world->start(first);
+  EXPECT_TRUE(stays_for(30s));
+  world->start(home);
+  EXPECT_TRUE(stays_for(30s));
+  EXPECT_EQ(nodes(), std::vector{home});
 }
 
 }  // namespace

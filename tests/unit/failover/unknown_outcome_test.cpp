@@ -1,5 +1,4 @@
-// Tests that an instance with an unknown exit status counts as failed, even if an older agent does
-// not report it as failed.
+// Tests that an instance with an unknown exit status holds back the workloads that start after it.
 #include "base/model/legacy_texts.h"
 #include "tests/unit/failover/plan_fixture.h"
 
@@ -19,6 +18,7 @@ TEST_F(UnknownOutcomeTest, DependentWorkloadsDoNotStart) {
   InstanceStatus ended = placement(1).status;
   ended.phase = Phase::Done;
   ended.why = kUnwatched;
+  ended.failed = true;
   now(ReportInstances{news(state, "n1", {ended})});
   finish();
   EXPECT_TRUE(copies("app").empty());

@@ -120,7 +120,7 @@ void PlanningRound::note_outcome(const std::string& workload) {
 void PlanningRound::plan_for(const WorkloadRecord& record) {
   const std::string& name = record.spec.name;
   draft_.begin_workload(record);
-  instances_read_ += draft_.occupancy().instances_of(name).size();
+  instances_read_ += draft_.placed().size();
   if (record.unmanaged) {
     return draft_.wait(
         "it is not managed: nothing is started, stopped or moved until `muster manage " + name +

@@ -12,13 +12,11 @@ constexpr std::chrono::minutes kLeavesWithin{2};
 
 // Instances with `on: every node` do not count, because they stop when the agent leaves.
 bool is_drained(const ClusterState& state, const NodeName& node) {
-  return std::ranges::none_of(state.placements, [&](const auto& one) {
-    const Placement& placement = one.second;
-    if (placement.node != node || placement.lost || placement.status.phase == Phase::Done)
-      return false;
-    const auto record = state.workloads.find(placement.workload);
-    return record == state.workloads.end() || !record->second.spec.on_every_node ||
-           placement.run != 0 || placement.active;
+  return std::ranges::none_of(placements_on(state, node), [&](const Placement* one) {
+    if (one->lost || one->status.phase == Phase::Done) return false;
+    const auto record = state.workloads.find(one->workload);
+    return record == state.workloads.end() || !record->second.spec.on_every_node || one->run != 0 ||
+           one->active;
   });
 }
 

@@ -132,7 +132,9 @@ std::string waits_for_data_text(const NodeRecord& home) {
   const bool is_down = home.state != NodeState::Alive;
   return "its data is on " + name + ", so it starts nowhere else: " +
          (is_down ? "bring " + name +
-                        " back, or start it without the data by `muster node forget " + name + "`"
+                        " back, or make sure that it is off and start it without the data by "
+                        "`muster node forget " +
+                        name + "`"
                   : "let " + name + " run it, or start it without the data by applying it with " +
                         "`data: none`");
 }

@@ -135,7 +135,8 @@ bool Healer::has_stayed_ready(const Placement& placement) {
 // A spare that serves is not given up for a short recovery, such as the probation of an outlier, or
 // while a rollout relies on it.
 bool Healer::has_recovered(const Placement& first, const Placement& second) {
-  if (record_.roll.open() && is_available(record_, second) && !is_available(record_, first))
+  if (record_.roll.open() && is_ready(second) &&
+      tally_of(record_, draft_.instances(), draft_.nodes()).available <= record_.replicas())
     return false;
   return serves(first) && (!first.was_ready || !is_ready(second) || has_stayed_ready(first));
 }
@@ -263,7 +264,7 @@ std::string Healer::why_no_second(const Placement& first, bool has_steady_instan
   const WorkloadSpec& spec = record_.spec;
   if (action_for(spec, unready_cause_of(record_, first)) == Action::Keep)
     return why_left_alone(spec);
-  if (class_of(spec) == WorkloadClass::Local && !is_failing(first))
+  if (class_of(spec) == WorkloadClass::Local && !keeps_crashing(first))
     return "it may keep data, so it gets no second instance while it runs";
   if (spec.restart.elsewhere == true) return "";
   if (first.exclusive && first.status.pid != 0 && !is_failing(first)) return why_left_alone(spec);

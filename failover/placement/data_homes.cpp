@@ -127,7 +127,8 @@ void DataHomes::restrict(const Placement* replaces, PlacementRequest& request) c
   request.only_at_home = (is_replaced_at_home(record_) || (record_.spec.job && !wanted.empty())) &&
                          std::ranges::all_of(wanted, &Vacancy::is_bound);
   if (homes_.empty() && !wanted.empty() && !record_.spec.job) {
-    for (const NodeName& node : nodes_with_leftovers(draft_.state(), record_.spec))
+    const auto& nodes_with = record_.replicas() == 1 ? nodes_with_volumes : nodes_with_leftovers;
+    for (const NodeName& node : nodes_with(draft_.state(), record_.spec))
       request.homes[node] = !in_use_.contains(node);
   }
   if (record_.replicas() > 1) {

@@ -1,8 +1,8 @@
 #include "failover/placement/placer.h"
 
 #include <algorithm>
+#include <format>
 #include <utility>
-#include <variant>
 
 #include "base/model/fitness.h"
 #include "base/model/restart_escalation.h"
@@ -152,8 +152,9 @@ PlacementRequest Placer::request_for(const Placement* replaces) const {
     if (given_up(record_, *replaces) == GivenUp::There)
       request.given_up_on.push_back(replaces->node);
   }
-  const Placements before = record_.spec.exclusive ? stopping_and_old(instances) : Placements();
-  if (!before.empty()) {
+  const bool stays = record_.spec.exclusive || (record_.replicas() == 1 && replaces == nullptr);
+  if (const Placements before = stays ? stopping_and_old(instances) : Placements();
+      !before.empty()) {
     // Of several instances from before the workload became exclusive, the first ready one decides.
     const auto ready = std::ranges::find_if(before, [](const auto* one) { return is_ready(*one); });
     request.last = (ready != before.end() ? *ready : before.back())->node;
@@ -195,13 +196,11 @@ void Placer::place(Choice choice, const Placement* replaces, std::uint64_t revis
         command.is_second ? unready_cause_of(record_, **held) : draft_.cause_of(**held).cause;
   if (replaces != nullptr) {
     const std::string instance = "instance " + std::to_string(replaces->instance);
-    if (given_up(record_, *replaces) == GivenUp::There) {
-      command.reason += "; " + instance + " was given up on " + replaces->node + ", move " +
-                        std::to_string(replaces->given_up_on.size() + 1) + " of " +
-                        std::to_string(moves_of(record_.spec));
-    } else {
-      command.reason += "; replaces " + instance;
-    }
+    command.reason +=
+        given_up(record_, *replaces) != GivenUp::There
+            ? "; replaces " + instance
+            : std::format("; {} was given up on {}, move {} of {}", instance, replaces->node,
+                          replaces->given_up_on.size() + 1, moves_of(record_.spec));
     command.replaces = replaces->instance;
     if (!record_.spec.exclusive) changes.push_back(replaces);
     holds_.count_move(draft_.now());
@@ -378,14 +377,17 @@ Placer::Step Placer::add_exclusive(const Placement* replaces) {
   if (replaces != nullptr && draft_.waits(holds_.why_not_succeeded(*replaces, choice.node)))
     return Step::Waits;
   const bool room = draft_.occupancy().has_room_on(choice.node, record_.spec);
+  // The instance on the chosen node stops last, so that its node stays the choice.
+  const bool others_run = std::ranges::any_of(before, [&](const Placement* one) {
+    return one->node != choice.node && !done(*one) && !draft_.nodes().cut_off.contains(one->node);
+  });
   bool waits = false;
   for (const Placement* placement : before) {
     if (done(*placement)) continue;
     if (!placement->exclusive) {
-      if (placement->wanted == Wanted::Run) {
-        draft_.act(*placement, {Cause::NewRevision,
-                                "revision " + std::to_string(record_.revision) + " is exclusive"});
-      }
+      if (placement->wanted == Wanted::Run && (placement->node != choice.node || !others_run))
+        draft_.act(*placement,
+                   {Cause::NewRevision, std::format("revision {} is exclusive", record_.revision)});
       if (draft_.nodes().cut_off.contains(placement->node)) continue;
       draft_.wait("the exclusive instance starts when " + instance_text(*placement) + " has ended");
       waits = true;

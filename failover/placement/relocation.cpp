@@ -35,7 +35,6 @@ class Relocation {
   }
   [[nodiscard]] const NodeCondition* hindrance(const Placement& placement,
                                                const NodeRecord& node) const;
-  [[nodiscard]] std::size_t count_unhindered() const;
   [[nodiscard]] bool has_tried_enough(std::uint64_t revision) const;
   [[nodiscard]] bool has_better_node(const Placement& placement) const;
   void move_unstartable(const Placement& placement);
@@ -68,14 +67,6 @@ const NodeCondition* Relocation::hindrance(const Placement& placement,
   if (placement.active || !record_.spec.group || record_.spec.group->promote.empty())
     return nullptr;
   return condition_that(node, &ConditionTraits::blocks_promotion);
-}
-
-std::size_t Relocation::count_unhindered() const {
-  return static_cast<std::size_t>(std::ranges::count_if(all_, [&](const Placement* placement) {
-    const NodeRecord* node = node_of(*placement);
-    return node != nullptr && placement->wanted == Wanted::Run &&
-           hindrance(*placement, *node) == nullptr;
-  }));
 }
 
 bool Relocation::has_tried_enough(std::uint64_t revision) const {
@@ -136,9 +127,13 @@ void Relocation::move_unstartable(const Placement& placement) {
 // or a group, two instances without a hindrance are enough: the active one and a standby.
 void Relocation::leave_faulty_nodes() {
   // During a rollout the new revision may be at fault, and the old instances are then the remedy.
-  const std::size_t enough = record_.roll.open() ? 1 : std::min(record_.replicas(), 2U);
-  bool too_few =
-      (record_.spec.floating_address || record_.spec.group) && count_unhindered() < enough;
+  const std::ptrdiff_t enough = record_.roll.open() ? 1 : std::min(record_.replicas(), 2U);
+  const auto is_unhindered = [&](const Placement* one) {
+    const NodeRecord* node = node_of(*one);
+    return node != nullptr && one->wanted == Wanted::Run && hindrance(*one, *node) == nullptr;
+  };
+  bool too_few = (record_.spec.floating_address || record_.spec.group) &&
+                 std::ranges::count_if(all_, is_unhindered) < enough;
   const bool has_standby = std::ranges::any_of(all_, [&](const Placement* placement) {
     return !placement->active && placement->wanted == Wanted::Run && node_of(*placement) != nullptr;
   });

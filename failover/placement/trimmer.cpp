@@ -120,7 +120,8 @@ void Trimmer::trim() {
     draft_.act(*twin, {Cause::Surplus, "another instance has the same index"});
   if (draft_.instances().current.size() <= wanted) return;
   const std::set<InstanceId> first = yielding(draft_.instances());
-  const bool numbered = uses_index(record_.spec) && !has_active(record_.spec);
+  const bool numbered =
+      (uses_index(record_.spec) || keeps_data(record_.spec)) && !has_active(record_.spec);
   for (;;) {
     const InstanceSets& instances = draft_.instances();
     if (instances.current.size() <= wanted) return;

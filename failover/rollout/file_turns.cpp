@@ -14,9 +14,8 @@ void grant_turns(PlanDraft& draft, const RolloutLimits& limits, const WorkloadRe
   };
   // If a standby can take over, the active instance is demoted before it restarts
   // (failover/leases/succession.h).
-  const bool can_give_way = std::ranges::any_of(instances.current, [](const Placement* placement) {
-    return !placement->active && placement->failed_promotions == 0 &&
-           placement->status.phase == Phase::Ready;
+  const bool can_give_way = std::ranges::any_of(instances.current, [](const Placement* one) {
+    return !one->active && one->failed_promotions == 0 && is_ready(*one);
   });
   std::uint32_t fresh = record.roll.open() ? tally_of(record, instances, draft.nodes()).fresh : 0;
   const Placement* busy = nullptr;

@@ -113,9 +113,8 @@ bool RolloutJudge::judge() {
   }
   std::uint32_t canaries = limits_.budget().canaries;
   if (record_.spec.on_every_node && canaries > 1) {
-    const Placements& old = draft_.instances().old;
     const auto aside = std::ranges::count_if(
-        old, [&](const auto* placement) { return limits_.is_set_aside(*placement); });
+        draft_.instances().old, [&](const auto* one) { return limits_.is_set_aside(*one); });
     canaries = static_cast<std::uint32_t>(
         std::clamp<std::int64_t>(limits_.budget().wanted - aside, 1, canaries));
   }

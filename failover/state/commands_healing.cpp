@@ -254,6 +254,11 @@ void note_stopped(ClusterState& state, Placement& stopped, WallTime at) {
     if (std::ranges::none_of(failures, is_here))
       add_start_failure(failures, {stopped.node, stopped.revision, at, trouble_of(stopped.status)});
   }
+  // A program may have written its data without ever being ready.
+  if (stopped.cause == Cause::NewRevision && stopped.status.pid != 0 && stopped.index &&
+      !has_served(stopped) &&
+      class_of(std::as_const(state).workloads.at(stopped.workload).spec) == WorkloadClass::Local)
+    add_home(state.workloads[stopped.workload].homes, {stopped.node, *stopped.index});
   if (!std::exchange(stopped.is_second, false)) return;
   if (SecondTry* tried = state.second_tries.edit(stopped.instance))
     tried->outcome = SecondTry::Outcome::Failed;

@@ -17,6 +17,7 @@ void shape(WorkloadSpec& spec, Rng& rng) {
   spec.replicas = 1 + static_cast<std::uint32_t>(rng.below(std::uint64_t{3}));
   if (name == "web") spec.after = {"migrate"};
   if (name == "api") spec.port = 80;
+  if (name == "api") spec.data = DataKind::None;
   if (name == "urgent") spec.priority = 10;
   if (name == "log" || name == "only") spec.replicas = 1;
   if (name == "db" || name == "edge") spec.replicas = 2;

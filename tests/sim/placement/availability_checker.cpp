@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/model/data_location.h"
 #include "base/model/instance_index.h"
 #include "failover/leases/promisers.h"
 #include "failover/placement/feasibility.h"
@@ -81,10 +82,15 @@ std::size_t AvailabilityChecker::required(const ClusterState& state,
   std::size_t wanted = spec->on_every_node ? nodes : record.replicas();
   wanted = one_per_node ? std::min(wanted, nodes) : nodes == 0 ? 0 : wanted;
   const std::size_t all = record.replicas();
-  if (is_replaced_at_home(record))
-    wanted = std::min(wanted, all - std::min(all, drained_homes(state, record)));
+  // An instance with local data also waits for a sick node.
+  const bool is_local = class_of(record.spec) == WorkloadClass::Local;
+  const auto is_sick = [&](const IndexHome& home) { return is_local && sick_.contains(home.node); };
+  const std::size_t away =
+      drained_homes(state, record) +
+      static_cast<std::size_t>(std::ranges::count_if(present_homes(state, record), is_sick));
+  if (is_replaced_at_home(record)) wanted = std::min(wanted, all - std::min(all, away));
   // A rollout that has no room beside the old instances stops one of them first.
-  if (one_per_node && record.roll.open() && wanted != 0) --wanted;
+  if ((one_per_node || is_local) && record.roll.open() && wanted != 0) --wanted;
   return spec->floating_address ? std::min<std::size_t>(wanted, 1) : wanted;
 }
 

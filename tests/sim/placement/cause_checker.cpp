@@ -157,8 +157,9 @@ std::string CauseChecker::judge_start(const ClusterState& state, const Placement
   };
   for (const Placement* other : placements_of(state, placed.workload)) {
     const bool may_run = other->status.phase != Phase::Stopped && !failover::done(*other);
-    if (other->instance < placed.instance && other->index == placed.index && may_run &&
-        !placed.exclusive && !(other->lost && is_given_up(other->node)))
+    if (other->instance < placed.instance && local_.contains(other->instance) &&
+        other->index == placed.index && may_run && !placed.exclusive &&
+        !(other->lost && is_given_up(other->node)))
       return "it is local, and is placed while " + failover::instance_status_text(*other);
   }
   const auto home = homes_.find({placed.workload, placed.index.value_or(0)});
@@ -195,6 +196,10 @@ void CauseChecker::on_state(const ClusterState& state, std::vector<std::string>&
     if (!found.empty())
       wrong.push_back(failover::instance_status_text(was != nullptr ? was->second : placement) +
                       " (" + placement.workload + "); " + found);
+    const auto record = state.workloads.find(placement.workload);
+    if (was == nullptr && record != state.workloads.end() &&
+        class_of(record->second.spec) == WorkloadClass::Local)
+      local_.insert(placement.instance);
     note_home(state, placement);
   });
 }

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,6 +34,7 @@ class CauseChecker {
   // The last states, oldest first. Other commands may be committed between a decision and its stop.
   std::deque<ClusterState> states_{ClusterState{}};
   std::map<Slot, NodeName> homes_;
+  std::set<InstanceId> local_;  // placed while their workload had local data
 };
 
 }  // namespace muster::sim

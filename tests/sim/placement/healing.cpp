@@ -160,6 +160,7 @@ void Healing::disturb() {
       for (WorkloadSpec& spec : specs_) {
         spec.command.emplace_back("changed");
         spec.update.emplace().deadline = 40s;
+        spec.update->on_failure = OnFailure::Revert;
         world_.write(asked, PutWorkload{spec});
       }
       return;

@@ -179,6 +179,42 @@ TEST_F(LocalData, APausedRolloutRepairsOnlyTheIndexesThatTheNewRevisionHasNotRun
   EXPECT_EQ(world->state()->placements.size(), 2U);
 }
 
+TEST_F(LocalData, ScalingDownKeepsTheFirstIndex) {
+  WorkloadSpec spec = shop();
+  spec.data = DataKind::Local;
+  begin(spec);
+  spec.command.emplace_back("--new");
+  for (const std::uint32_t replicas : {2U, 1U}) {
+    spec.replicas = replicas;
+    ASSERT_TRUE(ask(PutWorkload{spec}));
+    world->run_for(1min);
+  }
+  EXPECT_EQ(nodes(), std::vector{home});
+}
+
+TEST_F(LocalData, AReleaseKeepsTheNodeOfAnInstanceThatWasNeverReady) {
+  form();
+  world->is_never_ready = [](const WorkloadSpec& one) { return one.readiness.has_value(); };
+  WorkloadSpec spec = shop();
+  spec.affinity = {{"node", true, "n6"}};
+  spec.readiness.emplace().kind = ProbeKind::Exec;
+  spec.readiness->command = {"wrong"};
+  ASSERT_TRUE(ask(PutWorkload{spec}));
+  world->run_for(15s);
+  ASSERT_TRUE(ask(PutWorkload{shop()}));
+  world->run_for(30s);
+  EXPECT_EQ(nodes(), std::vector<NodeName>{"n6"});
+}
+
+TEST_F(LocalData, AReleaseKeepsTheNodeOfAStatelessInstanceThatFitsThere) {
+  WorkloadSpec spec = shop();
+  spec.data = DataKind::None;
+  begin(spec);
+  ASSERT_TRUE(ask(RestartWorkload{"shop"}));
+  world->run_for(30s);
+  EXPECT_EQ(nodes(), std::vector{home});
+}
+
 TEST_F(LocalData, ALostInstanceThatWasReplacedIsNoHome) {
   WorkloadSpec spec = shop();
   spec.data = DataKind::None;

@@ -34,6 +34,7 @@ struct Ladder : testing::Test {
     WorkloadSpec web;
     web.name = "web";
     web.command = {"web"};
+    web.data = DataKind::None;
     web.restart = {RestartWhen::Always, 200ms, 400ms, kAttempts, Duration{0}, kMoves};
     const std::uint64_t request = world->write("n1", PutWorkload{web});
     ASSERT_TRUE(world->run_until([&] { return world->write_result(request).has_value(); }, 5s));

@@ -16,6 +16,7 @@ WorkloadSpec random_rollout_spec(Rng& rng) {
   };
   WorkloadSpec spec;
   spec.name = "web";
+  spec.data = DataKind::None;
   spec.on_every_node = rng.chance(20);
   spec.port = rng.chance(25) ? 80 : 0;
   spec.replicas = 1 + below(spec.port != 0 ? 3 : 8);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "alerting/problems/problem.h"
+#include "base/model/data_location.h"
 #include "base/model/instance_index.h"
 
 namespace muster::alerting {
@@ -103,8 +104,7 @@ TEST_F(ProblemsTest, AWorkloadLostWithItsNodeIsPartOfTheNodesProblem) {
   ASSERT_EQ(all.size(), 1U);
   EXPECT_TRUE(all[0].is_outage);
   EXPECT_EQ(all[0].affected.at(0).name + ": " + all[0].affected.at(0).note,
-            "web: 0 of 1 ready, its data is on n1, so it starts nowhere else: bring n1 back, or "
-            "start it without the data by `muster node forget n1`");
+            "web: 0 of 1 ready, " + waits_for_data_text(state.nodes.at("n1")));
 }
 
 TEST_F(ProblemsTest, TheCauseOfAnUnplaceableWorkloadNamesOnlyEligibleNodes) {

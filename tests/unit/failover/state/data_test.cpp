@@ -69,5 +69,16 @@ TEST_F(DataTest, AJobFindsTheDataOfAVolumeBelowItsOwnAlsoAfterADelete) {
   }
 }
 
+TEST_F(DataTest, ASecondUserOfAVolumeGoesWhereItsDataIs) {
+  nodes(3);
+  for (const char* name : {"store", "exporter"}) {
+    WorkloadSpec made = spec(name, 1);
+    made.volumes = {"/srv/shop:/data"};
+    if (made.name == "store") made.affinity = {{"node", true, "n2"}};
+    run(made);
+    EXPECT_EQ(where(name), Names{"n2"});
+  }
+}
+
 }  // namespace
 }  // namespace muster::failover

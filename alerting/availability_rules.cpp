@@ -4,9 +4,10 @@
 #include <utility>
 
 #include "alerting/rules.h"
-#include "base/model/data_location.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
+#include "base/policy/data_location.h"
+#include "base/policy/policy.h"
 #include "base/quantity.h"
 #include "base/text.h"
 

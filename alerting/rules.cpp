@@ -8,8 +8,8 @@
 #include "alerting/availability_rules.h"
 #include "alerting/workload_troubles.h"
 #include "base/model/instance_index.h"
-#include "base/model/policy.h"
 #include "base/model/restart_escalation.h"
+#include "base/policy/policy.h"
 #include "base/quantity.h"
 #include "base/serving/serving.h"
 

@@ -14,6 +14,7 @@
 #include "base/json_text.h"
 #include "base/model/instance_index.h"
 #include "base/model/restart_escalation.h"
+#include "base/policy/policy.h"
 #include "base/problem.h"
 #include "failover/placement.h"
 #include "failover/reconcile.h"

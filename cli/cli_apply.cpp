@@ -15,7 +15,7 @@
 #include "api/query.h"
 #include "api/workloads.h"
 #include "base/json_text.h"
-#include "base/model/policy.h"
+#include "base/policy/policy.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "cli/cli_agent.h"

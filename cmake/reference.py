@@ -163,12 +163,12 @@ def events() -> str:
 
 
 def policy() -> str:
-    text = source("base/model/policy.cpp")
+    text = source("base/policy/policy.cpp")
     classes = re.findall(r"^    // {20,}(.+)", text, re.M)[0].split()
     rows = [(code(name), markdown(meaning), *re.findall(r"\w+", actions)) for meaning, name, actions in re.findall(
         r'^    // (.+)\n    {Cause::\w+, +"([a-z-]+)", +{(.+)}},$', text, re.M)]
     if len(rows) + 1 != text.count("    {Cause::"):
-        raise Incomplete("base/model/policy.cpp has rows that cmake/reference.py cannot read")
+        raise Incomplete("base/policy/policy.cpp has rows that cmake/reference.py cannot read")
     return table(("cause", "meaning", *classes), rows)
 
 

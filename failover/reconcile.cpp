@@ -117,9 +117,8 @@ std::optional<rpc::Assignment> assignment_of(const ClusterState& state,
     item.spec.name = placement.workload;  // gone: there is only something to stop
   }
   // What its revision ran may be forgotten: the holder must not count longer than the granter.
-  if (placement.lease != Duration{0} && lease_of(item.spec) > placement.lease) {
+  if (placement.lease != Duration{0} && lease_of(item.spec) > placement.lease)
     item.spec.lease = placement.lease;
-  }
   if (item.spec.auto_port) item.spec.port = placement.port;
   if (!placement.ports.empty()) item.spec.named_ports = placement.ports;
   item.index = placement.index;
@@ -197,10 +196,8 @@ std::vector<CommandBody> admit(const ClusterState& state, const rpc::Register& r
     if (stays && placement.lost) commands.emplace_back(KeepInstance{id});
     if (placement.lease != Duration{0} && has_stayed_active(state, placement, registration))
       commands.emplace_back(Activate{id, "it has stayed active without the masters"});
-    const bool over = placement.lost || placement.wanted == Wanted::Stop;
-    if (!stays && over) {
+    if (!stays && (placement.lost || placement.wanted == Wanted::Stop))
       commands.emplace_back(ForgetInstance{id, "its node is back and does not run it"});
-    }
     if (may_have_run && done) unknown.push_back(outcome_lost(placement));
   }
   std::vector<InstanceStatus> fresh = news(state, name, registration.instances);

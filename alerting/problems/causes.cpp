@@ -6,12 +6,12 @@
 
 #include "alerting/availability_rules.h"
 #include "alerting/rules.h"
-#include "base/model/data_location.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/model/legacy_texts.h"
-#include "base/model/policy.h"
 #include "base/model/restart_escalation.h"
+#include "base/policy/data_location.h"
+#include "base/policy/policy.h"
 
 namespace muster::alerting {
 namespace {

@@ -6,9 +6,9 @@
 #include "alerting/problems/causes.h"
 #include "alerting/problems/problem_list.h"
 #include "alerting/rules.h"
-#include "base/model/data_location.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
+#include "base/policy/data_location.h"
 
 namespace muster::alerting {
 namespace {

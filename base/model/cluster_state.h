@@ -17,7 +17,6 @@
 #include "base/ids.h"
 #include "base/model/access.h"
 #include "base/model/alert_record.h"
-#include "base/model/cause.h"
 #include "base/model/check.h"
 #include "base/model/config_set.h"
 #include "base/model/event.h"
@@ -201,15 +200,6 @@ enum class Standing {
   Unfit,  // it could not be made active, and is no candidate for a while
 };
 [[nodiscard]] std::string_view to_text(Standing standing);  // "standby", "promoting", ...
-
-// Whether an instance is paused or killed when its lease runs out. The coordinator switches that
-// off while no other node could take the instance over. The switches are counted, so that a report
-// shows which of them the agent has followed.
-struct Fencing {
-  std::uint32_t switches = 0;
-  [[nodiscard]] bool is_off() const { return switches % 2 == 1; }
-  bool operator==(const Fencing&) const = default;
-};
 
 struct InstanceStatus {
   InstanceId instance = 0;

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/model/instance_index.h"
-#include "base/model/policy.h"
 
 namespace muster {
 namespace {
@@ -114,11 +113,6 @@ bool is_replaced_at_home(const WorkloadRecord& record) {
   const WorkloadSpec& spec = record.spec;
   return !spec.job && !spec.on_every_node &&
          (keeps_data(spec) || (record.roll.open() && has_image_volumes(record)));
-}
-
-bool forbids_old_code(const WorkloadRecord& record) {
-  return record.roll.open() && !record.roll.has_run_as.empty() && keeps_data(record.spec) &&
-         !record.spec.group && action_for(record.spec, Cause::RevisionFailed) == Action::Wait;
 }
 
 ImageBuilds image_builds_of(const WorkloadRecord& record, std::uint64_t revision) {

@@ -55,8 +55,6 @@ inline constexpr std::size_t kLostWorkUntilAvoided = 2;
 // Whether an instance ends before its successor starts on the same node. An image's VOLUME asks for
 // that only in a rollout.
 [[nodiscard]] bool is_replaced_at_home(const WorkloadRecord& record);
-// Whether the stable revision must not start where the open rollout has run.
-[[nodiscard]] bool forbids_old_code(const WorkloadRecord& record);
 [[nodiscard]] ImageBuilds image_builds_of(const WorkloadRecord& record, std::uint64_t revision);
 
 // Whether the instance may go on without a renewal of its lease, as far as the masters know.

@@ -1,5 +1,5 @@
-// Records of node conditions (faults of a live node), of failed starts, and of second instances
-// that were placed to heal a workload.
+// Records of node conditions (faults of a live node), of failed starts, of second instances that
+// were placed to heal a workload, and of why and how an instance ends.
 //
 // Plain values, included by base/model/cluster_state.h.
 #pragma once
@@ -152,5 +152,36 @@ inline constexpr std::size_t kDeletedDataMax = 1000;  // per cluster; the newest
 // A node that has left is expected back for this long, as after a reboot.
 inline constexpr std::chrono::minutes kLeftFor{10};
 inline constexpr std::size_t kIndexHomesMax = 2048;  // per workload; the newest are kept
+
+// Why an instance ends, or may have to end. base/policy/policy.h has the action for each cause.
+enum class Cause {
+  Unknown,  // the instance is not ending, or was stopped by a release before 0.13
+  Unready,
+  CrashLoop,
+  StartFailed,
+  GivenUp,
+  NodeUnfit,
+  NodeLost,
+  NodeLeaving,
+  Drained,
+  RuledOut,
+  NodeRemoved,
+  Preempted,
+  Rebalanced,
+  NewRevision,
+  RevisionFailed,
+  Surplus,
+  Deleted,
+  RunEnded,
+};
+
+// Whether an instance is paused or killed when its lease runs out. The coordinator switches that
+// off while no other node could take the instance over. The switches are counted, so that a report
+// shows which of them the agent has followed.
+struct Fencing {
+  std::uint32_t switches = 0;
+  [[nodiscard]] bool is_off() const { return switches % 2 == 1; }
+  bool operator==(const Fencing&) const = default;
+};
 
 }  // namespace muster

@@ -7,6 +7,7 @@
 #include "base/wire/check_fields.h"
 #include "base/wire/config_fields.h"
 #include "base/wire/fields.h"
+#include "base/wire/instance_fields.h"
 #include "base/wire/outage_fields.h"
 #include "base/wire/rollout_fields.h"
 #include "base/wire/session_fields.h"
@@ -25,11 +26,8 @@ inline constexpr Range kPid{0, std::numeric_limits<std::int32_t>::max()};
 ENUMERATORS(NodeState, Alive, Failed, Left);
 ENUMERATORS(Phase, Pending, Starting, Running, Ready, Backoff, Done, Stopping, Stopped, Refused);
 ENUMERATORS(ConditionKind, StateDirectory, Interface, Clock, Starts);
-ENUMERATORS(Wanted, Run, Stop);
-ENUMERATORS(StartPermit, NotNeeded, Withheld, Given);
 ENUMERATORS(Maintenance, None, Cordoned, Draining);
 ENUMERATORS(Excluded, No, Outlier, Unreachable);
-ENUMERATORS(Standing, Standby, Promoting, Active, Demoting, Unfit);
 ENUMERATORS(AlertSource, Unspecified, Cluster, Node, Outside);
 ENUMERATORS(MatchKind, Equal, NotEqual, Like, NotLike, Regex, NotRegex);
 ENUMERATORS(Code,
@@ -184,27 +182,6 @@ MESSAGE(DeletedData,
         list(2, "homes", &T::homes, 16 * kIndexHomesMax),
         list(3, "volumes", &T::volumes, kTextsMax, Text{kTextBytesMax}),
         field(4, "index", &T::index));
-
-ENUMERATORS(Cause,
-            Unknown,
-            Unready,
-            CrashLoop,
-            StartFailed,
-            GivenUp,
-            NodeUnfit,
-            NodeLost,
-            NodeLeaving,
-            Drained,
-            RuledOut,
-            NodeRemoved,
-            Preempted,
-            Rebalanced,
-            NewRevision,
-            RevisionFailed,
-            Surplus,
-            Deleted,
-            RunEnded);
-MESSAGE(Fencing, "fencing", field(1, "switches", &T::switches));
 
 MESSAGE(InstanceStatus,
         "instance_status",

@@ -264,7 +264,8 @@ std::string Healer::why_no_second(const Placement& first, bool has_steady_instan
   const WorkloadSpec& spec = record_.spec;
   if (action_for(spec, unready_cause_of(record_, first)) == Action::Keep)
     return why_left_alone(spec);
-  if (class_of(spec) == WorkloadClass::Local && !keeps_crashing(first))
+  const bool is_early = is_failing(first) && draft_.now() < first.placed_at + kSameCauseWithin;
+  if (class_of(spec) == WorkloadClass::Local && !is_early && !keeps_crashing(first))
     return "it may keep data, so it gets no second instance while it runs";
   if (spec.restart.elsewhere == true) return "";
   if (first.exclusive && first.status.pid != 0 && !is_failing(first)) return why_left_alone(spec);

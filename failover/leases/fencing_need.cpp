@@ -19,7 +19,8 @@ bool must_be_fenced(const ClusterState& state, const WorkloadRecord& record,
   const auto own = state.nodes.find(placement.node);
   const bool holds = placement.exclusive ? placement.status.pid != 0
                                          : placement.status.standing == Standing::Active;
-  return !has_single_holder(record) || !placement.leased() || own == state.nodes.end() ||
+  return record.replicas() != 1 || record.spec.job || record.spec.on_every_node ||
+         !placement.leased() || own == state.nodes.end() ||
          own->second.info.state_version < kRelease0_13 || !(holds || placement.fencing.is_off()) ||
          std::ranges::any_of(all, is_rival) ||
          (!keeps_data(record.spec) && std::ranges::any_of(state.nodes, can_take_over));

@@ -7,13 +7,6 @@
 
 namespace muster::failover {
 
-// Whether the lease has only one candidate at a time.
-[[nodiscard]] inline bool has_single_holder(const WorkloadRecord& record) {
-  const WorkloadSpec& spec = record.spec;
-  return lease_of(spec) != Duration{0} && !spec.job && !spec.on_every_node &&
-         record.replicas() == 1;
-}
-
 // `all` has all instances of the workload. Fencing stays on until the instance has held its lease.
 [[nodiscard]] bool must_be_fenced(const ClusterState& state, const WorkloadRecord& record,
                                   const Placement& placement, const Placements& all);

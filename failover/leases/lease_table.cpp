@@ -33,11 +33,6 @@ std::chrono::milliseconds extension_of(const ClusterState& state, const Requeste
   return std::chrono::milliseconds(announced ? record.shutdown_notice->return_within_ms : 0);
 }
 
-Requester agent_on_record(const ClusterState& state, const NodeName& name) {
-  const auto node = state.nodes.find(name);
-  return {name, node == state.nodes.end() ? "" : node->second.info.boot};
-}
-
 // True if the workload was stopped, and perhaps applied again. Its current spec may then differ
 // from the one that the instance runs with.
 bool may_have_lost_its_spec(const ClusterState& state, const Placement& placement) {
@@ -51,10 +46,10 @@ bool may_have_lost_its_spec(const ClusterState& state, const Placement& placemen
 LeaseTable::LeaseTable(const ClusterState& state, Instant now) {
   std::set<std::string> extended_for_former;
   for (const auto& [id, placement] : state.placements) {
-    if (placement.lease == Duration{0})
-      continue;  // standbys count too: one may have just been active
+    if (placement.lease == Duration{0}) continue;  // a standby counts: it may have been active
     Grant& grant = grants_[placement.workload];
-    const Requester agent = agent_on_record(state, placement.node);
+    const auto node = state.nodes.find(placement.node);
+    const Requester agent{placement.node, node == state.nodes.end() ? "" : node->second.info.boot};
     const Duration extension = extension_of(state, agent);
     const bool serves = placement.leased() || placement.status.standing != Standing::Standby;
     grant.until = std::max(
@@ -79,6 +74,7 @@ LeaseTable::LeaseTable(const ClusterState& state, Instant now) {
 }
 
 void LeaseTable::on_registered(const NodeName& node, Instant now) {
+  registered_.insert(node);
   if (const auto due = reports_by_.find(node); due != reports_by_.end())
     due->second = std::min(due->second, now);
 }
@@ -89,9 +85,9 @@ Instant LeaseTable::reports_by(const ClusterState& state, const WorkloadSpec& sp
   Instant last{};
   for (const auto& [name, due] : reports_by_) {
     const auto node = state.nodes.find(name);
-    if (!only_shares_address(spec) || node == state.nodes.end() ||
-        !why_displaced(node->second, spec))
-      last = std::max(last, due);
+    const bool is_known = registered_.contains(name) ||
+                          (node != state.nodes.end() && why_displaced(node->second, spec));
+    if (!is_known || !only_shares_address(spec)) last = std::max(last, due);
   }
   return last;
 }
@@ -111,10 +107,19 @@ std::string LeaseTable::why_not_taken(const ClusterState& state, const Placement
   const Grant& grant = grants_.at(placement.workload);
   // If its token is unchanged, the instance has been the only candidate since it had the lease.
   const bool resumes = ask.paused_token == placement.token;
-  if (now < grant.until && (grant.holder != requester || (grant.instance == 0 && !resumes))) {
+  const auto record = state.workloads.find(placement.workload);
+  const bool is_unknown = record != state.workloads.end() && record->second.holder_unknown;
+  const Instant known_at = is_unknown ? reports_by(state, record->second.spec) : Instant{};
+  const auto is_idle = [](const Placement* one) {
+    return one->status.standing == Standing::Standby;
+  };
+  const bool is_free = is_unknown && known_at == Instant{} && grant.instance == 0 &&
+                       only_shares_address(record->second.spec) &&
+                       std::ranges::all_of(placements_of(state, placement.workload), is_idle);
+  if (!is_free && now < grant.until &&
+      (grant.holder != requester || (grant.instance == 0 && !resumes)))
     return grant.instance == 0 ? "an earlier coordinator may have granted it to another instance"
                                : "an earlier agent of this node has it";
-  }
   // Duplicate address detection is not enough, because a node that is cut off does not answer it.
   for (const IpAddress& ip : addresses_of(state, placement)) {
     const std::string other = other_with(ip, placement.workload, now);
@@ -124,9 +129,7 @@ std::string LeaseTable::why_not_taken(const ClusterState& state, const Placement
     if (other->instance != placement.instance && may_run_unfenced(*other))
       return unfenced_holder_text(*other);
   }
-  const auto record = state.workloads.find(placement.workload);
-  if (record != state.workloads.end() && record->second.holder_unknown &&
-      now < reports_by(state, record->second.spec) + LeaseTimes{placement.lease}.wait())
+  if (is_unknown && !is_free && now < known_at + LeaseTimes{placement.lease}.wait())
     return "an instance from before the restore may have it";
   return "";
 }
@@ -179,7 +182,11 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Requester& 
   if (is_new || grant.unproven || grant.instance == 0) {
     gate = failsafe_.check(state, placement, ask, now);
     if (is_new && !gate.refusal.empty()) return {ask.instance, std::move(gate.refusal)};
-    gate.unproven = gate.unproven || (grant.unproven && !gate.refusal.empty());
+    const auto is_awaited = [&](const auto& node) { return now < node.second; };
+    const auto record = state.workloads.find(placement.workload);
+    gate.unproven = gate.unproven || (grant.unproven && !gate.refusal.empty()) ||
+                    (record != state.workloads.end() && record->second.holder_unknown &&
+                     std::ranges::any_of(reports_by_, is_awaited));
   }
   if (free) grant = {};
   grant.unproven = gate.unproven;

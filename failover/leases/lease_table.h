@@ -47,7 +47,8 @@ class LeaseTable {
 
   // After a restore, the time by which all nodes that may hold the workload's lease have
   // registered, or their lease extensions (see extended_until()) have expired. A lease whose holder
-  // is unknown becomes free one lease period later.
+  // is unknown becomes free one lease period later. For replicas that share a floating IP, the
+  // result is zero once all those nodes have registered.
   [[nodiscard]] Instant reports_by(const ClusterState& state, const WorkloadSpec& spec) const;
   void on_registered(const NodeName& node, Instant now);
 
@@ -84,6 +85,7 @@ class LeaseTable {
                                           Instant now);
 
   FailsafeGate failsafe_;
+  std::set<NodeName> registered_;
   std::map<NodeName, Instant> reports_by_;  // for the nodes that were alive, after a restore
   std::map<NodeName, Extension> extensions_;
   std::map<std::string, Grant> grants_;  // by workload

@@ -161,7 +161,8 @@ std::vector<LeaseEffect> WorkloadLease::align(const Needs& needs, const Workload
   // WantLease comes last, because a successor may start as soon as the lease is released. An
   // instance that is only trying to take the address over must not push the holder out of the
   // coordinator's table.
-  const bool claims = source_ != Source::Itself || has_address();
+  const bool claims =
+      source_ != Source::Itself || has_address() || spec.without_quorum != WithoutQuorum::Takeover;
   const WantLease want{instance_,
                        is_wanted,
                        claims ? ends() : Instant::min(),

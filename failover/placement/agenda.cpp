@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "failover/leases/fencing_need.h"
-
 namespace muster::failover {
 
 void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::uint32_t version) {
@@ -25,7 +23,8 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
     if (was != nullptr && is == nullptr) unpark(was->first);
     if (is == nullptr) return;
     if (is->second.spec.on_every_node && !is->second.spec.job) everywhere_.insert(is->first);
-    if (has_single_holder(is->second)) single_holders_.insert(is->first);
+    if (is->second.replicas() == 1 && lease_of(is->second.spec) != Duration{0})
+      single_holders_.insert(is->first);
     changed_.push_back(&is->second);
   });
   // If all workloads have changed, no names need to be collected.

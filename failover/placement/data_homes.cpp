@@ -4,8 +4,8 @@
 #include <iterator>
 #include <set>
 
-#include "base/model/data_location.h"
 #include "base/model/restart_escalation.h"
+#include "base/policy/data_location.h"
 #include "failover/placement/feasibility.h"
 
 namespace muster::failover {

@@ -113,7 +113,9 @@ std::string PlacementHolds::why_not_succeeded(const Placement& holder, const Nod
 std::string PlacementHolds::why_holder_is_awaited(const WorkloadRecord& record,
                                                   const Placement& successor) {
   if (!record.holder_unknown) return "";
-  const WallTime until = draft_.context().reports_by(record.spec) + in_ms(successor.lease);
+  const WallTime known_at = draft_.context().reports_by(record.spec);
+  if (known_at == WallTime{} && only_shares_address(record.spec)) return "";
+  const WallTime until = known_at + in_ms(successor.lease);
   if (!draft_.is_before(until) && !has_only_just_reported(successor.node, successor.lease))
     return "";
   return "the instance that was active before the restore may still report";

@@ -20,8 +20,8 @@ std::uint32_t InstanceSets::ready(const Placements& instances) {
 }
 
 std::uint32_t InstanceSets::proven() const {
-  return ready(current) + static_cast<std::uint32_t>(std::ranges::count_if(
-                              current, [](const Placement* p) { return succeeded(*p); }));
+  const auto has_succeeded = [](const Placement* one) { return succeeded(*one); };
+  return ready(current) + static_cast<std::uint32_t>(std::ranges::count_if(current, has_succeeded));
 }
 
 void classify_into(InstanceSets& instances, const Placement& placement,

@@ -11,7 +11,7 @@
 #include "base/model/cluster_state.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
-#include "base/model/policy.h"
+#include "base/policy/policy.h"
 #include "failover/placement/occupancy.h"
 
 namespace muster::failover {

@@ -1,7 +1,7 @@
 // Finds the instance whose move evens out the load of the nodes.
 #include <algorithm>
 
-#include "base/model/policy.h"
+#include "base/policy/policy.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/occupancy.h"
 

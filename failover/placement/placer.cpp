@@ -28,9 +28,8 @@ Placements stopping_and_old(const InstanceSets& all) { return joined(all.stoppin
 const Placement* earlier_run(const WorkloadRecord& record, const InstanceSets& instances) {
   if (record.spec.restart.when != RestartWhen::Never) return nullptr;
   const auto runs = [](const Placement* placement) { return !done(*placement); };
-  if (const auto one = std::ranges::find_if(instances.stopping, runs);
-      one != instances.stopping.end())
-    return *one;
+  const auto ending = std::ranges::find_if(instances.stopping, runs);
+  if (ending != instances.stopping.end()) return *ending;
   const auto old = std::ranges::find_if(instances.old, runs);
   const auto count = static_cast<std::size_t>(std::ranges::count_if(instances.old, runs));
   return count != 0 && instances.current.size() + count >= record.replicas() ? *old : nullptr;

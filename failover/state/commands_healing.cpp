@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/model/data_location.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/model/legacy_texts.h"
-#include "base/model/policy.h"
+#include "base/policy/data_location.h"
+#include "base/policy/policy.h"
 #include "failover/state/applying.h"
 #include "failover/state/healing_records.h"
 #include "failover/state/revisions.h"

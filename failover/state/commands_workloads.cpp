@@ -3,8 +3,8 @@
 
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
-#include "base/model/policy.h"
 #include "base/model/restart_escalation.h"
+#include "base/policy/policy.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "base/wire/spec_size.h"

@@ -23,6 +23,7 @@ import time
 import detection
 from agent_log import Log
 from sampler import Background, Sampler
+from deleted_data import forget_data
 from system import (GOSSIP, HTTP, ROOT, RPC, SCALE, Broken, Failure, binary, free_network, pause,
                     pids, process_of, processes, request, send, use_binaries, wait_for)
 
@@ -83,6 +84,7 @@ class Cluster:
     busy_percent = 0  # else tests beside each other would excuse what a test has fail
     parent = None  # of its directory; None: where temporary files go
     opened = []  # of this process, for atexit and for findings()
+    data_forgotten_until = 0  # the last event that forget_data() has read
 
     def __init__(self, masters=3, workers=2, receivers=(), label="e2e", group_wait="100ms"):
         self.binary = binary("muster", "MUSTER_BINARY")
@@ -439,6 +441,7 @@ class Cluster:
         for name in known[0]:
             self.remove(name)
         self.wait_whole(timeout)
+        self.wait_for(lambda: forget_data(self), "the data of deleted workloads to be forgotten", timeout, 0.02)
         self.wait_for(self.forgive_nodes, "the failures of nodes to be acknowledged", timeout, 0.02)
         return self
 

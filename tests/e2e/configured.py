@@ -19,7 +19,8 @@ while :; do sleep 1000 & wait $!; kill $! 2> /dev/null; done
 def reader(notes, name="app", replicas=3, conf=None, **keys):
     spec = {"name": name, "replicas": replicas, "command": ["/bin/sh", "-c", READER], "env": {"NOTES": str(notes)},
             "files": {"conf": conf or {"template": f"{name}/conf"}}, "stopGracePeriod": "1s",
-            "restart": {"initialDelay": "200ms", "maxDelay": "2s"}, "update": harness.AT_ONCE, **keys}
+            "restart": {"initialDelay": "200ms", "maxDelay": "2s"}, "update": harness.AT_ONCE,
+            "data": "none" if replicas == 1 else None, **keys}
     return json.dumps({key: value for key, value in spec.items() if value is not None})
 
 

@@ -281,7 +281,7 @@ def dead_master(case):
 
 
 def lost_quorum(case):
-    case.place("billing", exclusive=True, constraints=["node == n1"])
+    case.place("billing", exclusive=True, affinity=["node == n1"])
     case.cluster.kill_node("n2", "n3")
     return Cause("billing", ["quorum"])
 

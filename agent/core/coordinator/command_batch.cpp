@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/model/policy.h"
+#include "base/policy/policy.h"
 #include "failover/leases/lease.h"
 #include "failover/state/commands.h"
 

@@ -269,7 +269,8 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
           },
       .reports_by =
           [&](const WorkloadSpec& spec) {
-            return wall_at(term_->granting->table().reports_by(batch.scratch(), spec));
+            const Instant by = term_->granting->table().reports_by(batch.scratch(), spec);
+            return by == Instant{} ? WallTime{} : wall_at(by);
           },
       .is_gone =
           [&](const NodeName& node, InstanceId instance) {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "agent/core/coordinator/agent_pacing.h"
-#include "base/model/data_location.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
+#include "base/policy/data_location.h"
 #include "failover/leases/promisers.h"
 #include "identity/joining.h"
 

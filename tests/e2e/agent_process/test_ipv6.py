@@ -286,7 +286,7 @@ class Secured(SecuredCase):
         name = f"six-{os.getpid()}"
         self.addCleanup(end)
         (self.directory / "web.yaml").write_text(json.dumps({
-            "name": name, "command": ["/usr/bin/python3", "-S", "-c", SERVICE], "port": 8080,
+            "name": name, "command": ["/usr/bin/python3", "-S", "-c", SERVICE], "port": 8080, "data": "none",
             "constraints": ["node != n1"], "readiness": {"httpGet": {"path": "/"}, "periodSeconds": 0.1}}))
         self.ask("apply", "-f", self.directory / "web.yaml", status=0)
         first, = self.wait(ready_at, "a ready instance")

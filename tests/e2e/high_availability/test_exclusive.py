@@ -185,6 +185,11 @@ class OneWorker(Stamping, unittest.TestCase):
 
     def setUp(self):
         self.cluster.restore()
+        self.assertEqual(self.cluster.muster("node", "cordon", "n1").returncode, 0)
+
+    def spec(self, **keys):
+        """The cordoned master is a possible successor, so the instance is fenced."""
+        return super().spec(constraints=None, **keys)
 
     def wait_fed(self):
         before = self.device.read_text()

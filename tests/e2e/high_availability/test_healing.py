@@ -65,7 +65,7 @@ class Healing(unittest.TestCase):
         (self.faults / "n4").touch()
         since = self.cluster.last_event()
         self.cluster.apply(self.spec("stays", port=PORT + 2, restart={"elsewhere": False}))
-        self.cluster.apply(self.spec("web"))
+        self.cluster.apply(self.spec("web", data="none"))
         self.cluster.apply(self.spec("only", port=PORT + 1, exclusive=True))
         for name in ("web", "only"):
             self.assertNotIn("n4", self.served_by_another({}, 8, name))

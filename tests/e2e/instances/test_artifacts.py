@@ -162,7 +162,7 @@ class Artifacts(OwnCase):
 
     def test_a_failover_needs_no_download(self):
         self.begin(1, 2)
-        self.start(self.spec(self.publish("app.tgz", release("1")), constraints=["role == worker"]))
+        self.start(self.spec(self.publish("app.tgz", release("1")), constraints=["role == worker"], data="none"))
         self.wait(lambda: self.cached("n2") == self.cached("n3") == ["1"], "both workers to have it")
         self.assertEqual(self.cached("n1"), [])
         first, = self.cluster.processes("app")

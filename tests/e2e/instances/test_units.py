@@ -14,7 +14,8 @@ EXAMPLES = pathlib.Path(__file__).parents[3] / "systemd/examples"
 class Units(ClusterCase):
     def applied(self, path):
         done = self.cluster.muster("apply", "-f", path)
-        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stderr, r"\A(muster: \w+ stays on its node, .*\n)?\Z")
 
     def test_a_unit_is_not_placed_on_a_node_without_systemd(self):
         for name, workload in (("postgresql", "postgresql"), ("template", "workers"), ("service", "beacon")):

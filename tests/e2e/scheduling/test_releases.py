@@ -73,7 +73,7 @@ class Data(Case):
         home = self.start_store(**keys)
         self.muster("node", "drain", home, "--deadline", "1s")
         self.wait(lambda: not self.cluster.processes("db", home), "the process to exit")
-        self.wait(lambda: f"it keeps data on {home}" in self.muster("workloads", "db"), "the reason for the wait")
+        self.wait(lambda: f"its data is on {home}" in self.muster("workloads", "db"), "the reason for the wait")
         self.assertEqual(self.cluster.instances("db"), [])
         self.muster("node", "uncordon", home)
         self.assertEqual(self.wait_lines(3), [f"start {home}", f"end {home}", f"start {home} 1"])

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/model/data_location.h"
 #include "base/model/instance_index.h"
+#include "base/policy/data_location.h"
 #include "failover/leases/promisers.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/instances.h"

@@ -12,11 +12,11 @@
 #include <utility>
 #include <vector>
 
-#include "base/model/policy.h"
+#include "base/policy/policy.h"
 
 namespace muster::sim {
 
-// The policy table as the manual promises it, written independently of base/model/policy.cpp.
+// The policy table as the manual promises it, written independently of base/policy/policy.cpp.
 [[nodiscard]] Action promised_action(WorkloadClass workload_class, Cause cause);
 
 class CauseChecker {

@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "alerting/problems/problem.h"
-#include "base/model/data_location.h"
 #include "base/model/instance_index.h"
+#include "base/policy/data_location.h"
 
 namespace muster::alerting {
 namespace {

@@ -1,6 +1,6 @@
 // Tests the defaults of the key `data`, and its migration.
-#include "base/model/data_location.h"
-#include "base/model/policy.h"
+#include "base/policy/data_location.h"
+#include "base/policy/policy.h"
 #include "tests/unit/failover/plan_fixture.h"
 
 namespace muster::failover {

@@ -4,10 +4,11 @@
 // action, but never change it. docs/reference/policy.md is generated from policy.cpp.
 #pragma once
 
-#include "base/model/cause.h"
 #include "base/model/cluster_state.h"
 
 namespace muster {
+
+[[nodiscard]] std::string_view to_text(Cause cause);  // "node-lost"; empty for Unknown
 
 enum class WorkloadClass { Movable, Exclusive, Local, Member, PerNode, Job };
 [[nodiscard]] WorkloadClass class_of(const WorkloadSpec& spec);
@@ -28,6 +29,9 @@ enum class Action {
 [[nodiscard]] Action action_for(WorkloadClass workload_class, Cause cause);
 // The same, but with the cells that the workload's keys override.
 [[nodiscard]] Action action_for(const WorkloadSpec& spec, Cause cause);
+
+// Whether the stable revision must not start where the open rollout has run.
+[[nodiscard]] bool forbids_old_code(const WorkloadRecord& record);
 
 // Whether the instance's process does not run because it has failed.
 [[nodiscard]] bool is_failing(const Placement& placement);

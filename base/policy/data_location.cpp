@@ -1,11 +1,11 @@
-#include "base/model/data_location.h"
+#include "base/policy/data_location.h"
 
 #include <algorithm>
 #include <ranges>
 
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
-#include "base/model/policy.h"
+#include "base/policy/policy.h"
 
 namespace muster {
 namespace {

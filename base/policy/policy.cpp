@@ -1,4 +1,4 @@
-#include "base/model/policy.h"
+#include "base/policy/policy.h"
 
 #include <algorithm>
 #include <array>
@@ -94,6 +94,11 @@ Action action_for(const WorkloadSpec& spec, Cause cause) {
   return action_for(own == PerNode && keeps_data(spec) ? Local : own, cause);
 }
 
+bool forbids_old_code(const WorkloadRecord& record) {
+  return record.roll.open() && !record.roll.has_run_as.empty() && keeps_data(record.spec) &&
+         !record.spec.group && action_for(record.spec, Cause::RevisionFailed) == Action::Wait;
+}
+
 bool is_failing(const Placement& placement) {
   const InstanceStatus& status = placement.status;
   return status.phase == Phase::Backoff || cannot_start(status) ||
@@ -133,7 +138,8 @@ Cause cause_of_loss(const ClusterState& state, const Placement& placement) {
 
 const char* why_left_alone(const WorkloadSpec& spec) {
   return keeps_data(spec) ? "it stays on its node, where it may keep data; a `liveness` probe "
-                            "restarts a program that hangs"
+                            "restarts a program that hangs, and `restart.elsewhere: true` lets one "
+                            "without a volume move"
                           : "it stays on its node; a `liveness` probe restarts a program that "
                             "hangs, and `restart.elsewhere: true` lets one move";
 }

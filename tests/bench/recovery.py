@@ -122,7 +122,7 @@ def on_muster() -> Iterator[Service]:
             node.config.write_text(text)
         workers = Workers(cluster)
         cluster.start().wait_whole().apply(json.dumps({
-            "name": "web", "command": workers.command, "port": PORT, "constraints": ["role == worker"],
+            "name": "web", "command": workers.command, "port": PORT, "constraints": ["role == worker"], "data": "none",
             "readiness": {"httpGet": {"path": "/readyz"}}, "service": {"routes": [{"host": "web.example"}]}}))
         cluster.wait_whole(60)
         yield Service({"muster": [(cluster.nodes[ROUTER].address, 80)], "muster direct": workers.targets},

@@ -22,8 +22,8 @@ import time
 
 import detection
 from agent_log import Log
-from sampler import Background, Sampler
 from deleted_data import forget_data
+from sampler import Background, Sampler
 from system import (GOSSIP, HTTP, ROOT, RPC, SCALE, Broken, Failure, binary, free_network, pause,
                     pids, process_of, processes, request, send, use_binaries, wait_for)
 

@@ -23,7 +23,7 @@ DEFAULTS: Spec = {"restart": {"initialDelay": "200ms", "maxDelay": "2s"}, "stopG
 def specs(nodes: int, hello: pathlib.Path, witnessed: pathlib.Path) -> dict[str, Spec]:
     def witness(role: str, name: str) -> list[str]:
         return [str(HERE / "witness.sh"), role, str(witnessed / name)]
-    found: dict[str, Spec] = {f"small-{number}": {"command": ["/bin/sleep", "infinity"]}
+    found: dict[str, Spec] = {f"small-{number}": {"command": ["/bin/sleep", "infinity"], "data": "none"}
                               for number in range(nodes * SMALL_PER_NODE)}
     serving = {"command": [str(hello)], "replicas": max(4, nodes // 20),
                "readiness": {"httpGet": {"path": "/readyz"}, "periodSeconds": 0.25, "timeoutSeconds": 3}}

@@ -44,10 +44,13 @@ class Exclusive(bed.Bed):
 
     def setUp(self):
         super().setUp()
+        # The other nodes could take over, so the instances are fenced.
+        for node in json.loads(self.muster("nodes", "-o", "json"))["nodes"]:
+            if node["name"] != "n2":
+                self.muster("node", "cordon", node["name"])
         for name, keys in KINDS.items():
             self.muster("apply", "-f", "-", input=json.dumps({
-                "name": name, "exclusive": True, "lease": f"{self.lease:g}s", "constraints": ["node == n2"],
-                "maxPause": self.max_pause,
+                "name": name, "exclusive": True, "lease": f"{self.lease:g}s", "maxPause": self.max_pause,
                 "stopGracePeriod": "1s", "restart": {"initialDelay": "200ms", "maxDelay": "1s"}, **keys}))
         self.pids = self.wait_for("all to run", self.running, 40)
 

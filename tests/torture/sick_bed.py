@@ -216,6 +216,8 @@ class Bed(CellBed):
             keys["group"] = {"standbys": 1, "prefer": workload.first_node, **hooks}
         else:
             keys.update(replicas=replicas, exclusive=workload.is_single, readiness={"httpGet": {"path": "/"}})
+        if workload.arrives and workload.kind != "group":
+            keys["data"] = "none"  # else it would wait for the dead node
         if self.may_move(workload):
             keys["restart"] = {"elsewhere": True}
         return json.dumps(keys)

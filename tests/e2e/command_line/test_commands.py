@@ -271,7 +271,7 @@ class Commands(ClusterCase):
         self.assertIn("sequence number", self.muster("events", "--since", "soon", status=2))
 
     def test_a_dry_run_says_what_would_change_and_changes_nothing(self):
-        spec = self.cluster.spec(replicas=1, env={"MODE": "a"})
+        spec = self.cluster.spec(replicas=1, env={"MODE": "a"}, data=None)
         self.assertIn("workload web would be created", self.apply(spec, "--dry-run"))
         self.assertNotIn("web", self.cluster.workloads())
         self.apply(spec, "--wait")

@@ -286,7 +286,7 @@ class FloatingAddresses(unittest.TestCase):
 
     def test_an_address_goes_to_another_workload_only_when_the_lease_of_the_first_is_over(self):
         asker = self.asker(FOUR)
-        self.place("old", FOUR, on="node == n4", lease="8s")
+        self.place("old", FOUR, on="role == worker", affinity=["node == n4"], lease="8s")
         self.holder(asker)
         self.addCleanup(self.lan.plug, "n4")
         self.lan.cut("n4")  # so n4 cannot answer a probe for the address

@@ -30,6 +30,12 @@ class Availability(Stamping, unittest.TestCase):
     def wait(self, condition, what):
         return self.cluster.wait_for(condition, what, 20, 0.02)
 
+    def place_on_n4(self, **keys):
+        """n5 is cordoned. It is a possible successor, so the instance is fenced, but it does not take over."""
+        self.addCleanup(self.cluster.muster, "node", "uncordon", "n5", check=True)
+        self.cluster.muster("node", "cordon", "n5", check=True)
+        return self.place(**keys)
+
     def wait_until(self, moment):
         self.wait(lambda: now() > moment, "the time to pass")
 
@@ -64,7 +70,7 @@ class Availability(Stamping, unittest.TestCase):
         self.wait(lambda: ADDRESS in host.addresses(), "its address")
 
     def test_the_lease_keeper_pauses_the_instance_without_its_agent_and_the_next_agent_resumes_it(self):
-        life = self.place(constraints=["node == n4"])
+        life = self.place_on_n4()
         self.cluster.kill_agent("n4")
         self.wait_paused(life, now())
         self.cluster.start("n4")
@@ -82,7 +88,7 @@ class Availability(Stamping, unittest.TestCase):
         self.assert_no_overlap()
 
     def test_the_lease_keeper_kills_the_instance_after_max_pause(self):
-        life = self.place(constraints=["node == n4"], maxPause="6s")
+        life = self.place_on_n4(maxPause="6s")
         self.cluster.kill_agent("n4")
         since = now()
         self.wait_paused(life, since)

@@ -6,6 +6,7 @@ import signal
 import unittest
 
 import cluster as harness
+from fake_podman import FakePodman
 from real_podman import IMAGE, RealPodman
 
 FOREVER = ["/bin/sh", "-c", "echo begin; trap 'echo end; exit 0' TERM; while :; do sleep 0.1; done"]
@@ -19,10 +20,13 @@ class Podman(unittest.TestCase):
         if trouble := cls.podman.trouble():
             print(f"podman is not tried: {trouble}", flush=True)
             raise unittest.SkipTest(trouble)
-        cls.cluster = harness.Cluster(masters=1, workers=0, label="podman")
+        cls.cluster = harness.Cluster(masters=1, workers=1, label="podman")
         cls.addClassCleanup(cls.cluster.close)
         cls.podman.start(cls.cluster.nodes["n1"].directory / "podman.sock")
+        # n2 could take over, so exclusive instances are fenced. It gets none.
+        cls.addClassCleanup(FakePodman(cls.cluster.nodes["n2"].directory / "podman.sock", {}).close)
         cls.cluster.start().wait_whole(30)
+        cls.cluster.muster("node", "cordon", "n2", check=True)
 
     def apply(self, name, **keys):
         fields = {"driver": "podman", "image": IMAGE, "command": FOREVER, "replicas": 1,

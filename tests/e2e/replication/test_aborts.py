@@ -45,7 +45,8 @@ class Aborts(OwnCase):
     def test_after_three_aborts_in_a_row_the_planner_waits_for_an_operator(self):
         receiver = self.enterContext(Receiver())
         cluster = self.begin(1, 2, receivers=[("hook", receiver.url)])
-        self.start(sleeper("web", constraints=["role == worker"]))
+        web = sleeper("web", constraints=["role == worker"], data="none")
+        self.start(web)
         self.start(sleeper("bad", constraints=["node == n1"]))
         self.start(sleeper("single", exclusive=True, lease="8s", constraints=["node == n1"]))
         for _ in range(2):
@@ -70,7 +71,7 @@ class Aborts(OwnCase):
         cluster.kill_node(cluster.processes("web")[0].node)
         cluster.wait_event("node-failed", since, timeout=20)
         self.muster("kv", "put", "still", "replicated")
-        cluster.apply(sleeper("web", constraints=["role == worker"]))  # the spec is unchanged
+        cluster.apply(web)  # the spec is unchanged
         self.muster("snapshot", "save", self.here / "snapshot")
         self.assertIn("aborted 3 times", self.muster("plan", "--drain", "n1", status=1))
         self.assertEqual(self.kinds(since, "placed"), [])

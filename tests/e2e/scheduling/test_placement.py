@@ -196,7 +196,7 @@ class PowerCut(unittest.TestCase):
             home = cluster.instances("db")[0]["node"]
             cluster.kill_node(*cluster.nodes)
             cluster.start(*(name for name in cluster.nodes if name != home))
-            cluster.wait_for(lambda: any(f"it keeps data on {home}" in why
+            cluster.wait_for(lambda: any(f"its data is on {home}" in why
                                          for why in cluster.workload("db")["unplaceable"]), "db to wait", 60)
             self.assertEqual(cluster.processes("db"), [])
             cluster.start(home)

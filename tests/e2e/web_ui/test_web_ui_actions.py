@@ -129,7 +129,7 @@ class ActionsByRole(SecuredCase):
         self.browser.shows(f"Active on {standby}", "main dl", 30)
 
     def test_drain_with_its_preview_and_uncordon(self):
-        self.apply("web", constraints=["node != n1", "node != n4"], affinity=["node == n2"])
+        self.apply("web", constraints=["node != n1", "node != n4"], affinity=["node == n2"], data="none")
         self.wait(lambda: self.instances("web", node="n2"), "web")
         self.assertEqual(self.do("nodes/n2", "Address", "Drain n2", "web: starts on n3", deadline="5m"),
                          "muster node drain n2 --deadline 5m")

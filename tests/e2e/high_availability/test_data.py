@@ -63,7 +63,8 @@ class Data(unittest.TestCase):
             "the workload to wait for its data", 20, 0.02)[0]
 
     def causes(self, since):
-        return [one["details"]["cause"] for one in self.cluster.events(since) if one["kind"] == "instance-stopping"]
+        return [one["details"]["cause"] for one in self.cluster.events(since)
+                if one["kind"] == "instance-stopping" and "cause" in one.get("details", {})]
 
     def test_only_the_first_apply_says_that_the_default_is_local(self):
         self.assertRegex(self.apply().stderr, "stays on its node.*`data: none`")

@@ -182,6 +182,7 @@ class OneWorker(Stamping, unittest.TestCase):
                                f"failover: {{watchdog: {cls.device}}}\n")
         cls.podman = FakePodman(node.directory / "podman.sock", {"registry.test/only:1": {}})
         cls.addClassCleanup(cls.podman.close)
+        cls.addClassCleanup(FakePodman(cls.cluster.nodes["n1"].directory / "podman.sock", {}).close)
 
     def setUp(self):
         self.cluster.restore()

@@ -202,7 +202,11 @@ class PowerCut(unittest.TestCase):
             cluster.start(home)
             cluster.wait_for(lambda: cluster.processes("db") and cluster.settled("db"), "db to run again", 30)
             self.assertEqual([one.node for one in cluster.processes("db")], [home])
-            cluster.kill_node(home)  # a failure that the cluster has seen moves it
+            since = cluster.last_event()
+            cluster.kill_node(home)
+            cluster.wait_event("node-failed", since, timeout=20)
+            self.assertEqual(cluster.processes("db"), [])
+            cluster.muster("node", "forget", home, check=True)
             cluster.wait_for(lambda: cluster.processes("db"), "db to move", 30)
 
 

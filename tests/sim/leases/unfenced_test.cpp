@@ -33,7 +33,6 @@ struct Unfenced : Leased {
 TEST_F(Unfenced, AnInstanceWithoutAPossibleSuccessorOutlivesTheMasters) {
   WorkloadSpec local = exclusive();
   local.data = DataKind::Local;
-  local.floating_address.reset();
   for (const WorkloadSpec& spec : {pinned(), local}) {
     for (const bool is_in_order : {false, true}) {
       begin(spec);

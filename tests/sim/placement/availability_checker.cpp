@@ -32,12 +32,14 @@ std::optional<WorkloadSpec> working_spec(const ClusterState& state, const Worklo
 }
 
 // An instance with data waits for its drained node: that comes back, and no other has the data.
-std::size_t drained_homes(const ClusterState& state, const WorkloadRecord& record) {
+std::size_t drained_homes(const ClusterState& state, const WorkloadRecord& record,
+                          bool or_rebooted = false) {
   std::map<std::uint32_t, NodeName> homes;
   for (const IndexHome& home : record.homes) homes[home.index] = home.node;
   return static_cast<std::size_t>(std::ranges::count_if(homes, [&](const auto& home) {
     const auto node = state.nodes.find(home.second);
-    return node != state.nodes.end() && node->second.maintenance == Maintenance::Draining;
+    return node != state.nodes.end() && (node->second.maintenance == Maintenance::Draining ||
+                                         (or_rebooted && node->second.state == NodeState::Left));
   }));
 }
 
@@ -168,7 +170,7 @@ void AvailabilityChecker::observe(bool calm) {
     const std::size_t least = required(state, record);
     const bool is_short = actual < least && !is_held_with_alert(state, record, least - actual);
     const std::size_t planned =
-        class_of(record.spec) == WorkloadClass::Local ? drained_homes(state, record) : 0;
+        class_of(record.spec) == WorkloadClass::Local ? drained_homes(state, record, true) : 0;
     const bool wanted = record.spec.on_every_node ? least != 0 : record.replicas() > planned;
     const bool silent = actual == 0 && wanted && !fires(state, "workload", name);
     watched.short_since = is_short ? std::min(watched.short_since, now) : kNever;

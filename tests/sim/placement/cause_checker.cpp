@@ -173,7 +173,11 @@ void CauseChecker::note_home(const ClusterState& state, const Placement& placeme
   const auto record = state.workloads.find(placement.workload);
   if (record == state.workloads.end() || !placement.index || !is_ready(placement)) return;
   const bool is_proven = placement.was_ready || record->second.spec.readiness;
-  if (class_of(record->second.spec) == WorkloadClass::Local && is_proven)
+  // Twins from before the workload had local data are equally good homes.
+  const bool has_twin = !local_.contains(placement.instance) &&
+                        std::ranges::count(placements_of(state, placement.workload),
+                                           placement.index, &Placement::index) > 1;
+  if (class_of(record->second.spec) == WorkloadClass::Local && is_proven && !has_twin)
     homes_[{placement.workload, *placement.index}] = placement.node;
 }
 
@@ -184,8 +188,9 @@ void CauseChecker::on_state(const ClusterState& state, std::vector<std::string>&
   if (before.version < kRelease0_13) return;
   // A workload that has been without `data: local` may have left its data on purpose.
   state.workloads.changes_since(before.workloads, [&](const auto* /*was*/, const auto* is) {
-    if (is != nullptr && class_of(is->second.spec) != WorkloadClass::Local)
-      std::erase_if(homes_, [&](const auto& home) { return home.first.first == is->first; });
+    if (is == nullptr || class_of(is->second.spec) == WorkloadClass::Local) return;
+    std::erase_if(homes_, [&](const auto& home) { return home.first.first == is->first; });
+    for (const Placement* one : placements_of(state, is->first)) local_.erase(one->instance);
   });
   state.placements.changes_since(before.placements, [&](const auto* was, const auto* is) {
     if (is == nullptr) return;

@@ -205,7 +205,7 @@ void Diagnosis::quote_worst() {
 
 // A probe that fails while a new instance is starting is not a fault yet.
 bool Diagnosis::has_own_fault() const {
-  return trouble_ == Trouble::ProbeFails &&
+  return worst_ != nullptr && trouble_ == Trouble::ProbeFails &&
          (worst_->status.was_ready || worst_->status.standing == Standing::Unfit ||
           now_ - cause_.since >= kDownFor);
 }
@@ -236,7 +236,7 @@ WorkloadCause Diagnosis::of_service() && {
   }
   if (record_.unmanaged) return {};
   if (outage != nullptr && serves_) return as(Kind::FailsClients, outage->cause);
-  if (trouble_ == Trouble::GivenUp)
+  if (worst_ != nullptr && trouble_ == Trouble::GivenUp)
     return as(given_up(state_, *worst_) == GivenUp::There ? Kind::Crashing : Kind::GivenUp,
               instance);
   if (trouble_ == Trouble::CannotStart) return as(Kind::CannotStart, instance);

@@ -174,7 +174,7 @@ class Occupancy::Choosing {
   // Visits the open nodes, best load first, for as long as `visit` returns true.
   template <class Visit>
   void in_order(const Visit& visit) const {
-    const auto walk = [&](auto next, const auto end) {
+    const auto walk = [&](auto next, const auto& end) {
       while (next != end) {
         const Load& load = *next->second;
         // With a thousand nodes, the next node is seldom in the CPU cache.

@@ -14,8 +14,7 @@
 namespace muster::workloads {
 namespace {
 
-class Outputs : public testing::Test {
- protected:
+struct Outputs : testing::Test {
   static constexpr InstanceId kInstanceId = 17;
 
   Outputs() { ::chmod(dir_.path().c_str(), 0755); }
@@ -25,8 +24,8 @@ class Outputs : public testing::Test {
       EXPECT_TRUE(eventually([&] { return reap(process.pid) || !read_stat(process.pid); }));
     }
   }
-  RelayOptions options() const { return {dir_.path(), 1 << 20, 2}; }
-  std::string log() const { return read_file(dir_.file("17.log")); }
+  [[nodiscard]] RelayOptions options() const { return {dir_.path(), 1 << 20, 2}; }
+  [[nodiscard]] std::string log() const { return read_file(dir_.file("17.log")); }
 
   Process run(PosixOutputs& outputs, const std::string& script, const std::string& user = "") {
     const Result<Descriptor> output = outputs.open(kInstanceId, "web");
@@ -41,7 +40,7 @@ class Outputs : public testing::Test {
     return started_.back();
   }
   // Holds a reference to the current pipe, without being a reader or a writer.
-  Descriptor pin_pipe() const {
+  [[nodiscard]] Descriptor pin_pipe() const {
     return Descriptor(::open(dir_.file("17.pipe").c_str(), O_PATH | O_CLOEXEC));
   }
   static bool is_linked(const Descriptor& file) {
@@ -50,7 +49,7 @@ class Outputs : public testing::Test {
     return info.st_nlink > 0;
   }
   // The pids of the relays that write into this test's directory.
-  std::vector<std::int64_t> relays() const {
+  [[nodiscard]] std::vector<std::int64_t> relays() const {
     std::vector<std::int64_t> found;
     for (const std::int64_t pid : process_ids()) {
       const auto command = read_proc("/proc/" + std::to_string(pid) + "/cmdline");

@@ -41,7 +41,7 @@ struct RestartLimitsTest : StateTest {
     return ids.empty() ? 0 : ids.front();
   }
   GivenUp fate(InstanceId id) { return given_up(state, state.placements.at(id)); }
-  std::string last_event() const { return state.events.rbegin()->text(); }
+  [[nodiscard]] std::string last_event() const { return state.events.rbegin()->text(); }
 };
 
 TEST_F(RestartLimitsTest, AGivenUpInstanceIsMovedExactlyOnce) {

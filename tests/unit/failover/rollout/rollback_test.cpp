@@ -134,7 +134,7 @@ TEST_F(RollbackTest, ScalingDownRemovesTheFailedJobFirst) {
   InstanceStatus ended{.instance = 1, .phase = Phase::Done, .at = wall, .why = "exit status 3"};
   ended.failed = true;
   ASSERT_TRUE(put(ReportInstances{{ended}}));
-  ASSERT_TRUE(put(PutWorkload{spec("job", 1)}));
+  ASSERT_TRUE(put(PutWorkload{stateless("job")}));
   settle();
   EXPECT_EQ(copies("job"), std::vector<InstanceId>{2});
   ended.instance = 2;

@@ -23,6 +23,7 @@ masters: [{{name: n1, rpc: "10.77.0.1:7947"}}]
 WORK = """name: work
 command: [/usr/bin/sleep, infinity]
 constraints: [role == worker]
+data: none
 """
 
 

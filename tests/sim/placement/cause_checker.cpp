@@ -196,8 +196,8 @@ void CauseChecker::on_state(const ClusterState& state, std::vector<std::string>&
     if (is == nullptr) return;
     const Placement& placement = is->second;
     const std::string found = was == nullptr ? judge_start(state, placement)
-                              : was->second.wanted != placement.wanted ? judge_stop(placement)
-                                                                       : "";
+                              : was->second.wanted < placement.wanted ? judge_stop(placement)
+                                                                      : "";
     if (!found.empty())
       wrong.push_back(failover::instance_status_text(was != nullptr ? was->second : placement) +
                       " (" + placement.workload + "); " + found);

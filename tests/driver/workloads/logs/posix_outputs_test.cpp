@@ -14,7 +14,8 @@
 namespace muster::workloads {
 namespace {
 
-struct Outputs : testing::Test {
+class Outputs : public testing::Test {
+ public:
   static constexpr InstanceId kInstanceId = 17;
 
   Outputs() { ::chmod(dir_.path().c_str(), 0755); }
@@ -24,6 +25,8 @@ struct Outputs : testing::Test {
       EXPECT_TRUE(eventually([&] { return reap(process.pid) || !read_stat(process.pid); }));
     }
   }
+
+ protected:
   [[nodiscard]] RelayOptions options() const { return {dir_.path(), 1 << 20, 2}; }
   [[nodiscard]] std::string log() const { return read_file(dir_.file("17.log")); }
 

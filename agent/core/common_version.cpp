@@ -40,7 +40,7 @@ Status check_readable(const CommandBody& body, const CommonVersion& common) {
                               ? who + " has not registered yet, and may be too old for this change"
                               : who + " runs muster " + common.runs +
                                     ", which is too old for this change and would stop";
-  return fail(Code::Conflict,
+  return fail(common.runs.empty() ? Code::Unavailable : Code::Conflict,
               why + ": upgrade it first, or take it away with `muster masters remove " +
                   common.oldest + "`; nothing was changed");
 }

@@ -26,7 +26,8 @@ struct CommonVersion {
 [[nodiscard]] CommonVersion common_version(const ClusterState& state,
                                            const std::map<NodeName, Address>& masters);
 
-// Fails with Conflict, naming the oldest master, if that master cannot read `body`.
+// Fails with Conflict, naming the oldest master, if that master cannot read `body`. Fails with
+// Unavailable while that is unknown, as in the first moments of a cluster.
 [[nodiscard]] Status check_readable(const CommandBody& body, const CommonVersion& common);
 
 }  // namespace muster::agent

@@ -57,9 +57,9 @@ TEST_F(Masters, TheErrorNamesAMasterThatIsTooOld) {
   EXPECT_EQ(status.error().code, Code::Conflict);
   EXPECT_TRUE(status.error().text.contains("master n2 runs muster 0.11.0")) << status.error().text;
   common.runs.clear();
-  EXPECT_TRUE(check_readable(RestartWorkload{"web"}, common)
-                  .error()
-                  .text.contains("master n2 has not registered yet"));
+  const Error unknown = check_readable(RestartWorkload{"web"}, common).error();
+  EXPECT_EQ(unknown.code, Code::Unavailable);  // clients repeat the request
+  EXPECT_TRUE(unknown.text.contains("master n2 has not registered yet")) << unknown.text;
 }
 
 }  // namespace

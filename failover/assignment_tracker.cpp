@@ -20,8 +20,8 @@ auto assigned(const Placement& placement) {
                          placement.token, placement.revision, placement.active, placement.released,
                          placement.exclusive, placement.lease, placement.turn, placement.index,
                          placement.permit, placement.is_release_waived, placement.fencing,
-                         placement.status.newest_peer, std::cref(placement.pins),
-                         std::cref(placement.promisers));
+                         placement.status.newest_peer, placement.status.owes_release,
+                         std::cref(placement.pins), std::cref(placement.promisers));
 }
 
 // The same for a workload.

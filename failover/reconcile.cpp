@@ -101,13 +101,14 @@ bool has_stayed_active(const ClusterState& state, const Placement& copy,
 std::optional<rpc::Assignment> assignment_of(const ClusterState& state,
                                              const Placement& placement) {
   if (placement.lost) return std::nullopt;
-  // A copy that has done its work is not run again by an agent that has forgotten it.
-  if (placement.wanted == Wanted::Run && placement.status.phase == Phase::Done) return std::nullopt;
+  // A finished instance is not run again. Its agent is asked for as long as it owes a release.
+  const bool is_finished = placement.wanted == Wanted::Run && done(placement);
+  if (is_finished && !placement.status.owes_release) return std::nullopt;
   rpc::Assignment item;
   item.instance = placement.instance;
   item.token = placement.token;
   item.revision = placement.revision;
-  item.wanted = placement.wanted;
+  item.wanted = is_finished ? Wanted::Stop : placement.wanted;
   const auto workload = state.workloads.find(placement.workload);
   if (workload != state.workloads.end()) {
     item.spec = spec_of(workload->second, placement.revision);
@@ -160,15 +161,18 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
     }
     const auto found = state.placements.find(status.instance);
     if (found == state.placements.end() || found->second.node != node) continue;
-    // How it ended was said once: an agent that was restarted since has forgotten it.
-    const bool told = found->second.status.phase == Phase::Done && status.phase == Phase::Done;
-    if (only_adopted(found->second, status)) {
-      // The new agent knows at once whether the instance is paused.
-      const bool paused = status.paused;
-      status = found->second.status;
-      status.paused = paused;
+    InstanceStatus known = found->second.status;
+    const bool stays_done = status.phase == Phase::Stopped && found->second.wanted == Wanted::Run;
+    if (known.phase == Phase::Done && (status.phase == Phase::Done || stays_done)) {
+      // A restarted agent has forgotten how it ended, but knows whether its hooks have succeeded.
+      known.owes_release = status.owes_release;
+      known.release_failure = std::move(status.release_failure);
+      status = std::move(known);
+    } else if (only_adopted(found->second, status)) {
+      known.paused = status.paused;  // the new agent knows that at once
+      status = std::move(known);
     }
-    if (found->second.status != status && !told) fresh.push_back(std::move(status));
+    if (found->second.status != status) fresh.push_back(std::move(status));
   }
   return fresh;
 }

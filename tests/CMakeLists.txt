@@ -155,6 +155,8 @@ set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSIO
 set_tests_properties(sim.leases.thaw_unconfirmed
                      PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*(never two|fencing tokens only grow)")
 muster_sim_test(units --mode units --seeds 1..100 --seconds 60)
+# A member that was given up owes its demote, and its node reboots.
+muster_sim_seeds(units SEEDS 164145343 OPTIONS --seconds 60)
 # Twice as many seeds as there are pairs of a command and a situation.
 muster_sim_test(operations --mode operations --seeds 1..480)
 # Rare orders of events: a standby that is back on its old stream (3508), that is removed (3477) or that returns after a

@@ -65,6 +65,33 @@ TEST_F(Releases, ADrainIsCalledOffOnceAndGoesOnAfterTheAcknowledgement) {
   }
 }
 
+TEST_F(Releases, AMemberThatWasGivenUpIsAwaitedOnlyUntilItsDemoteSucceedsOrItsNodeReboots) {
+  for (const bool reboots : {false, true}) {
+    form();
+    busy = "n4";
+    world->runs_hook = [this](const NodeName& node, const agent::RunHook& order) {
+      return node != busy || order.hook == agent::Hook::Promote;
+    };
+    WorkloadSpec spec = group();
+    spec.restart.attempts = 1;
+    spec.await_release = true;
+    run(spec);
+    for (int crash = 0; crash < 2; ++crash) {
+      ASSERT_TRUE(world->run_until([&] { return serving() == "n4"; }, 30s));
+      world->kill_process("n4", pid_on("n4"));
+    }
+    EXPECT_FALSE(moves_from("n4", 20s));
+    if (reboots) {
+      world->power_off("n4");
+      world->start("n4");
+    } else {
+      busy.clear();
+    }
+    EXPECT_TRUE(moves_from("n4", 10s)) << reboots;
+    EXPECT_EQ(world->violation(), "");
+  }
+}
+
 TEST_F(Releases, ASwitchoverIsCalledOffAndCanBeRepeated) {
   begin(group(), false);
   ASSERT_TRUE(ask(SwitchOver{"db", "n5"}));

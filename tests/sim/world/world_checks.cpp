@@ -157,18 +157,19 @@ std::string World::masters_disagreement() const {
           return copy.workload == name && copy.wanted == Wanted::Run && !copy.lost &&
                  copy.revision == workload.revision && copy.status.phase == Phase::Ready;
         }));
-    const std::optional<FloatingAddress>& address = workload.spec.floating_address;
-    if (address && holders_of(address->ip).size() != 1) return "nobody has the address of " + name;
-    const std::vector<Process> running = processes(name);
-    const auto promoted = [](const Process& process) { return process.promoted; };
-    if (workload.spec.group && std::none_of(running.begin(), running.end(), promoted)) {
-      return "no member of " + name + " is active";
-    }
     const auto details = [&, &name = name] {
       const auto waits = node(leader).master()->view().waits;
       return (waits && waits->contains(name) ? ": " + waits->at(name) : "") +
              copies_text(state, name);
     };
+    const std::optional<FloatingAddress>& address = workload.spec.floating_address;
+    if (address && holders_of(address->ip).size() != 1)
+      return "nobody has the address of " + name + details();
+    const std::vector<Process> running = processes(name);
+    const auto promoted = [](const Process& process) { return process.promoted; };
+    if (workload.spec.group && std::none_of(running.begin(), running.end(), promoted)) {
+      return "no member of " + name + " is active" + details();
+    }
     if (workload.roll.open()) {
       return "revision " + std::to_string(workload.revision) + " of " + name + " is " +
              std::string(to_text(state_of(workload.roll))) + details();

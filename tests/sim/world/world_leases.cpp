@@ -51,10 +51,11 @@ void World::clear_volatile_state(Host& host) {
   // The agent's store forgets the processes of an earlier boot. Only a unit is taken for running
   // without a look at its process.
   for (auto& [instance, stored] : host.instances.durable) {
+    stored.may_be_active = stored.assignment.owes_demote = false;
     if (stored.assignment.spec.unit.empty()) continue;
     stored.ran_before_reboot = std::exchange(stored.pid, 0) != 0 || stored.ran_before_reboot;
     stored.start_time = 0;
-    stored.post_start_due = stored.may_be_active = stored.assignment.owes_demote = false;
+    stored.post_start_due = false;
   }
 }
 

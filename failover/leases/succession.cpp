@@ -196,9 +196,8 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
     if (auto wait = await_former_holder(record, instances, back, at)) return std::move(*wait);
   }
   if (active == nullptr && awaited != nullptr && back.node.empty()) {
-    if (awaited->node == preferred) {
+    if (awaited->node == preferred)
       return {{}, "the instance on " + preferred + ", which is preferred, starts"};
-    }
     const WallTime until = awaited->placed_at + kFirstInLineFor;
     if (best != nullptr && rank_of(state, record, *awaited) < rank_of(state, record, *best) &&
         at >= awaited->placed_at && at < until) {
@@ -207,12 +206,10 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
   }
   if (best == nullptr && unfenced != nullptr && (active == nullptr || !trouble.empty()))
     return {{}, unfenced_text(*unfenced)};
-  if (best == nullptr && active == nullptr) {
+  if (best == nullptr && active == nullptr)
     return {{}, record.replicas() == 0 ? "" : "no instance is ready to be made active"};
-  }
-  if (best == nullptr && !trouble.empty()) {
+  if (best == nullptr && !trouble.empty())
     return {{}, instance_text(*active) + " " + trouble + ", and no standby is ready"};
-  }
   if (active != nullptr && trouble.empty() && active->status.files.stale) {
     const WallTime changed = active->status.files.changed_at;
     const WallTime until = changed + kOthersChangeWithin;

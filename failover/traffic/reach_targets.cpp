@@ -59,7 +59,9 @@ std::optional<ReachTarget> reach_target(const ClusterState& state, ReachId id) {
   const InstanceStatus& status = instance.status;
   const auto record = state.workloads.find(instance.workload);
   const auto node = state.nodes.find(instance.node);
+  // `promote` may restart the server, and has a time limit of its own.
   if (instance.port == 0 || instance.wanted != Wanted::Run || instance.lost ||
+      status.standing == Standing::Promoting ||
       (status.phase != Phase::Ready && status.excluded == Excluded::No) ||
       record == state.workloads.end() || record->second.unmanaged || node == state.nodes.end() ||
       !is_present(node->second))

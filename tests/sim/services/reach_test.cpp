@@ -141,6 +141,20 @@ TEST_F(Reach, AFloatingIpThatOnlyClientsMayReachStaysWhereItIs) {
   EXPECT_EQ(world.holders_of("10.9.0.50/24"), holders);
 }
 
+TEST_F(Reach, APromotionMayCloseThePortUntilItsTimeLimit) {
+  spec.group = GroupSpec{2, {"up"}, {"down"}, {}, 1min, "n4", false};
+  place(3);
+  const NodeName next = *ready().rbegin();
+  world.runs_hook = [&](const NodeName& node, const agent::RunHook& order) {
+    if (node != next || order.hook != agent::Hook::Promote) return std::optional(true);
+    loss_percent[next] = 100;
+    return std::optional<bool>();
+  };
+  world.write(world.coordinator(), SwitchOver{"web", next});
+  EXPECT_TRUE(stays_ready(50s));
+  EXPECT_EQ(loss_percent[next], 100U);
+}
+
 TEST_F(Reach, ATcpProbeIsRepeatedOnlyWithAWrittenThreshold) {
   spec.readiness.emplace().kind = ProbeKind::Tcp;
   place(1);

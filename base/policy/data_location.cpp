@@ -20,6 +20,18 @@ bool overlap(const std::vector<std::string>& some, const std::vector<std::string
          }) != some.end();
 }
 
+enum class Access : std::uint8_t { Read, Write };
+
+std::vector<std::string> volume_sources(const WorkloadSpec& spec, Access access) {
+  std::vector<std::string> sources = spec.host_volumes;
+  for (const std::string& volume : spec.volumes) {
+    if (access == Access::Write && volume.ends_with(":ro")) continue;
+    std::string& path = sources.emplace_back(volume.substr(0, volume.find(':')));
+    while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+  }
+  return sources;
+}
+
 // The present homes of the indexes that the workload needs now, or would need first.
 std::vector<IndexHome> homes_in_use(const ClusterState& state, const WorkloadRecord& record) {
   std::vector<IndexHome> homes = present_homes(state, record);
@@ -63,22 +75,17 @@ std::vector<IndexHome> present_homes(const ClusterState& state, const WorkloadRe
   return homes;
 }
 
-std::vector<std::string> volume_sources(const WorkloadSpec& spec) {
-  std::vector<std::string> sources = spec.host_volumes;
-  for (const std::string& volume : spec.volumes) {
-    std::string& path = sources.emplace_back(volume.substr(0, volume.find(':')));
-    while (path.size() > 1 && path.ends_with('/')) path.pop_back();
-  }
-  return sources;
+std::vector<std::string> written_sources(const WorkloadSpec& spec) {
+  return volume_sources(spec, Access::Write);
 }
 
 std::set<NodeName> nodes_with_leftovers(const ClusterState& state, const WorkloadSpec& spec) {
-  const std::vector<std::string> sources = volume_sources(spec);
+  const std::vector<std::string> sources = volume_sources(spec, Access::Read);
   std::set<NodeName> nodes;
   if (sources.empty()) return nodes;
   for (const auto& [name, runs] : state.jobs) {
     const WorkloadRecord& job = state.workloads.at(name);
-    if (!job.homes.empty() && keeps_data(job.spec) && overlap(sources, volume_sources(job.spec)))
+    if (!job.homes.empty() && keeps_data(job.spec) && overlap(sources, written_sources(job.spec)))
       nodes.insert(job.homes.back().node);
   }
   for (const auto& [name, left] : state.deleted_data) {
@@ -87,14 +94,30 @@ std::set<NodeName> nodes_with_leftovers(const ClusterState& state, const Workloa
   return nodes;
 }
 
+NodeName absent_leftover(const ClusterState& state, const WorkloadSpec& spec, std::uint32_t index) {
+  if (class_of(spec) != WorkloadClass::Local) return {};
+  for (const NodeName& name : nodes_with_leftovers(state, spec)) {
+    const auto node = state.nodes.find(name);
+    if (node == state.nodes.end()) continue;
+    const NodeInfo& info = node->second.info;
+    const auto is_met = [&](const Constraint& one) {
+      return meets(info.name, info.zone, info.labels, one);
+    };
+    const Cause absence = absence_of(&node->second, spec);
+    if (absence != Cause::Unknown && absence != Cause::NodeRemoved &&
+        std::ranges::all_of(spec.constraints, is_met) && index-- == 0)
+      return name;
+  }
+  return {};
+}
+
 std::set<NodeName> nodes_with_volumes(const ClusterState& state, const WorkloadSpec& job) {
-  const std::vector<std::string> sources = volume_sources(job);
+  const std::vector<std::string> sources = volume_sources(job, Access::Read);
   std::set<NodeName> nodes;
   if (sources.empty() || job.data.value_or(DataKind::Local) != DataKind::Local) return nodes;
   for (const auto& [name, record] : state.workloads) {
     const WorkloadSpec& spec = record.spec;
-    if (!spec.job && keeps_data(spec) && has_data_volume(spec) &&
-        overlap(sources, volume_sources(spec)))
+    if (!spec.job && keeps_data(spec) && overlap(sources, written_sources(spec)))
       add_nodes(homes_in_use(state, record), nodes);
   }
   return nodes.empty() ? nodes_with_leftovers(state, job) : nodes;

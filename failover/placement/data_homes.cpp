@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <set>
 
 #include "base/model/restart_escalation.h"
 #include "base/policy/data_location.h"
@@ -72,8 +71,9 @@ void DataHomes::find_vacancies() {
 
 DataHomes::Vacancy DataHomes::vacancy_of(std::uint32_t index) const {
   Vacancy vacancy{index};
-  if (const std::vector<NodeName>& homes = homes_of(index); !homes.empty())
-    vacancy.home = homes.front();
+  if (homes_.contains(index)) vacancy.home = homes_of(index).front();
+  if (homes_.empty() && !by_index_.contains(index))
+    vacancy.home = absent_leftover(draft_.state(), record_.spec, index);
   if (!is_replaced_at_home(record_)) return vacancy;
   const Placement* leaving = nullptr;
   for (auto [next, end] = by_index_.equal_range(index); next != end; ++next) {

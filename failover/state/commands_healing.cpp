@@ -188,7 +188,7 @@ void note_data_use(ClusterState& state, const Placement& placement) {
 
 void remember_deleted_data(ClusterState& state, const WorkloadRecord& record) {
   if (state.version < kRelease0_13 || !keeps_data(record.spec)) return;
-  DeletedData left{present_homes(state, record), volume_sources(record.spec), state.index};
+  DeletedData left{present_homes(state, record), written_sources(record.spec), state.index};
   if (left.homes.empty()) return;
   std::ranges::sort(left.homes, std::greater(), &IndexHome::index);
   state.deleted_data.put(record.spec.name, std::move(left));

@@ -52,7 +52,7 @@ TEST_F(DataTest, AJobFindsTheDataOfAVolumeBelowItsOwnAlsoAfterADelete) {
   nodes(3);
   WorkloadSpec store = spec("store", 1);
   store.data.reset();
-  store.volumes = {"/srv/shop/data:/data"};
+  store.volumes = {"/srv/shop/data:/data", "/etc/ssl:/etc/ssl:ro"};
   store.affinity = {{"node", true, "n2"}};
   run(store);
   WorkloadSpec backup = spec("backup", 1);
@@ -62,11 +62,31 @@ TEST_F(DataTest, AJobFindsTheDataOfAVolumeBelowItsOwnAlsoAfterADelete) {
     if (is_deleted) now(StopWorkload{"store"});
     backup.volumes = {"/srv/shop/:/source:ro"};
     EXPECT_EQ(nodes_with_volumes(state, backup), std::set<NodeName>{"n2"});
-    backup.volumes = {"/srv/sho:/source:ro"};
+    backup.volumes = {"/srv/sho:/source:ro", "/etc/ssl:/etc/ssl:ro"};
     EXPECT_TRUE(nodes_with_volumes(state, backup).empty());
     EXPECT_TRUE(has_local_data(state, "n2"));
     EXPECT_FALSE(has_local_data(state, "n1"));
   }
+}
+
+TEST_F(DataTest, ARenamedWorkloadWaitsForTheNodeOfItsVolumeUnlessThatIsRuledOut) {
+  nodes(2);
+  WorkloadSpec made = spec("store", 1);
+  made.data.reset();
+  made.volumes = {"/srv/shop:/data"};
+  made.constraints = {{"node", true, "n2"}};
+  run(made);
+  now(StopWorkload{"store"});
+  fails("n2");
+  made.name = "renamed";
+  made.constraints.clear();
+  run(made);
+  EXPECT_TRUE(where("renamed").empty());
+  EXPECT_TRUE(state.unplaceable.contains("renamed"));
+  made.name = "other";
+  made.constraints = {{"node", true, "n1"}};
+  run(made);
+  EXPECT_EQ(where("other"), Names{"n1"});
 }
 
 TEST_F(DataTest, ASecondUserOfAVolumeGoesWhereItsDataIs) {

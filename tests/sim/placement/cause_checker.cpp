@@ -96,6 +96,16 @@ bool has_happened(Cause cause, const Scene& scene) {
   return false;
 }
 
+// The workload may have been applied again before the newest state was seen, so the events decide.
+bool was_just_deleted(const std::deque<ClusterState>& states, const std::string& workload) {
+  const auto& earlier = states[states.size() - 2].events;
+  const std::uint64_t seen = earlier.empty() ? 0 : earlier.back().sequence;
+  return std::ranges::any_of(states.back().events, [&](const EventRecord& event) {
+    return event.sequence > seen && event.kind == "workload-stopped" &&
+           event.subject == "workload/" + workload;
+  });
+}
+
 bool is_allowed(const WorkloadSpec& spec, Cause cause) {
   const bool may_move = spec.restart.elsewhere == true && !keeps_data(spec);
   return (may_move && (cause == Cause::Unready || cause == Cause::CrashLoop)) ||
@@ -121,17 +131,13 @@ Action promised_action(WorkloadClass workload_class, Cause cause) {
 std::string CauseChecker::judge_stop(const Placement& stopped) const {
   const Cause cause = stopped.cause;
   if (cause == Cause::Unknown) return "it is stopped without a cause";
+  if (cause == Cause::Deleted && was_just_deleted(states_, stopped.workload)) return "";
   bool is_true = false;
   for (const ClusterState& state : states_) {
     const auto record = state.workloads.find(stopped.workload);
     const auto node = state.nodes.find(stopped.node);
     const auto one = state.placements.find(stopped.instance);
     if (one == state.placements.end()) continue;
-    // The workload may have been applied again before the next state was seen.
-    const bool is_deleted =
-        record == state.workloads.end() ||
-        (record->second.revision == 1 && record->second.applied_at > stopped.placed_at);
-    if (cause == Cause::Deleted && is_deleted) return "";
     if (record == state.workloads.end() ||
         !has_happened(cause, {state, record->second,
                               node == state.nodes.end() ? nullptr : &node->second, one->second}))

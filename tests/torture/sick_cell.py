@@ -16,7 +16,16 @@ import cluster as harness  # noqa: E402
 from outage_judge import PROBE_PERIOD, Request, Subject  # noqa: E402
 from sick_bed import BALANCER, DYING, SICK, WORKLOADS, Bed, Workload  # noqa: E402
 from sick_clients import Client, Watcher, overlaps  # noqa: E402
-from sick_faults import CELLS, FLAP, NEED_A_RESTART, SEEN_FROM_OUTSIDE, UNOBSERVABLE, UNPROBED, Cell  # noqa: E402
+from sick_faults import (  # noqa: E402
+    CELLS,
+    FLAP,
+    NEED_A_RESTART,
+    SEEN_FROM_OUTSIDE,
+    UNDEMOTED,
+    UNOBSERVABLE,
+    UNPROBED,
+    Cell,
+)
 from sick_systemd import PodmanBed, UnitBed  # noqa: E402
 
 BEDS = {"process": Bed, "unit": UnitBed, "podman": PodmanBed}
@@ -70,7 +79,7 @@ class CellRun:
         group have a second instance that can serve, and a replicated service must keep its other replica.
         """
         workload = client.workload
-        if (self.cell.name, workload.name) in UNPROBED:
+        if (self.cell.name, workload.name) in UNPROBED | UNDEMOTED:
             return True
         if workload.is_single:
             return not self.bed.may_move(workload) or self.cell.name in SEEN_FROM_OUTSIDE

@@ -25,6 +25,8 @@ SEEN_FROM_OUTSIDE = ("port-hangs",)
 # `check` hook, its only probe, so only a client sees the fault.
 UNPROBED = {("pids-hangs", "group-runs")}
 UNOBSERVABLE = UNPROBED | {("pids-slow", "group-runs")}  # there the hook runs only now and then
+# The same for a node that lives but cannot run `demote`. A disk may still be mounted there, so the standby waits.
+UNDEMOTED = {("pids-fails", "group-runs"), ("pids-slow", "group-runs")}
 FLAP = (20.0, 5.0)  # seconds with the fault, and without it
 STARVE = (5.0, 0.25)  # the same, for the mode "slow" of pids and memory
 PORTS = f"{WORKLOADS[0].port}-{WORKLOADS[-1].port}"

@@ -101,8 +101,11 @@ class File(unittest.TestSuite):
             yield test
 
 
-def last_lines(text):
-    return "\n".join(f"    {line[:400]}" for line in text.strip().splitlines()[-12:])
+def short_failure(text):
+    """Returns the traceback's end and the exception's first lines. The agents' logs follow those."""
+    lines = text.strip().splitlines()
+    raised = max((at for at, line in enumerate(lines) if line.startswith('  File "')), default=0)
+    return "\n".join(f"    {line[:400]}" for line in lines[max(raised - 9, 0):raised + 12])
 
 
 def run_here(tests):
@@ -124,7 +127,7 @@ def run_here(tests):
     broken |= {test.id() for test in result.unexpectedSuccesses}
     findings = harness.Cluster.all_findings
     return Outcome(result.passes, len(broken) + len(findings), len(result.skipped),
-                   [f"{test.id()}\n{last_lines(text)}" for test, text in problems] + findings)
+                   [f"{test.id()}\n{short_failure(text)}" for test, text in problems] + findings)
 
 
 def run_isolated(files, jobs):

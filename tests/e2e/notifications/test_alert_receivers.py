@@ -59,10 +59,11 @@ class Receivers(AlertingCase):
         self.assertEqual(self.body("/slack", 2)["attachments"][0]["color"], "good")
 
     def test_five_thousand_alerts_are_one_notification_within_each_services_limit(self):
-        self.apply({"group_wait": f"{4 * harness.SCALE:g}s"}, [self.all_kinds()])
+        self.apply({"group_wait": "1h"}, [self.all_kinds()])  # until all alerts are in
         for first in range(0, 5000, 1250):
             self.post(*[{"alertname": "Hung", "node": f"w{first + i}"} for i in range(1250)], summary="ü" * 90,
                       description='"' * 600)
+        self.apply(receivers=[self.all_kinds()])
         self.assertEqual(len(self.body("/alerts")["alerts"]), 5000)
         self.assertEqual([len(self.body("/few")["alerts"]), self.body("/few")["truncatedAlerts"]], [3, 4997])
         details = self.body("/pd")["payload"]["custom_details"]

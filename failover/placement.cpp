@@ -281,14 +281,13 @@ void PlanningRound::update_leases(const WorkloadRecord& record) {
   // A decision rebuilds the list of instances, but keeps their order.
   for (std::size_t at = 0; at < draft_.placed().size(); ++at) {
     const Placement& placement = *draft_.placed()[at];
-    if (placement.wanted == Wanted::Run && placement.lease != Duration{0} &&
-        draft_.context().version >= SetFencing::kKind.since &&
+    if (placement.lease == Duration{0}) continue;
+    if (placement.wanted == Wanted::Run && draft_.context().version >= SetFencing::kKind.since &&
         must_be_fenced(draft_.state(), record, placement, draft_.placed()) ==
             placement.fencing.is_off()) {
       draft_.decide(SetFencing{placement.instance, !placement.fencing.is_off()}, {&placement});
       continue;
     }
-    if (placement.lease == Duration{0}) continue;
     BoxedOptional<Promisers> next =
         next_promisers(draft_.state(), placement, draft_.placed(), draft_.context().is_gone);
     if (next != placement.promisers)

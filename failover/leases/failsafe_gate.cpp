@@ -57,7 +57,6 @@ FailsafeGate::Verdict FailsafeGate::check(const ClusterState& state, const Place
   // The lease does not exclude an instance that takes the address over on its own.
   const auto is_away = [&](const Placement* one) { return is_out_of_reach(state, *one); };
   Verdict verdict{.unproven = other_holder(state, spec, may_stay_active) != nullptr ||
-
                               (spec.without_quorum == WithoutQuorum::Takeover &&
                                std::ranges::any_of(all, is_away))};
   for (const Placement* holder : all) {

@@ -166,6 +166,8 @@ muster_sim_seeds(operations SEEDS 3477 3508 3657 3878 6306)
 muster_sim_test(healing --mode healing --seeds 1..186)
 # The predecessor of an exclusive instance hangs in the kernel.
 muster_sim_seeds(healing SEEDS 538)
+# The demote of a crashed member hangs: the standby waits, and someone is paged.
+muster_sim_seeds(healing SEEDS 100207288)
 # A canary crashes after its node's clock has jumped.
 muster_sim_seeds(agents SEEDS 802)
 muster_sim_test(alerts --mode alerts --seeds 1..200 --seconds 45)

@@ -71,7 +71,7 @@ bool Healing::is_served(const ClusterState& state, const WorkloadSpec& spec) con
 
 // True if the workload has a firing alert and cannot move: every remaining instance is on the sick
 // node and has served, may have data or holds a lease there, or the member there may still be
-// active.
+// active. Or its demote fails there, so a disk may still be mounted.
 bool Healing::is_stuck_with_alert(const ClusterState& state, const WorkloadSpec& spec) const {
   const auto is_bound = [&](const Placement* one) {
     const bool is_left_alone = one->was_ready || (one->exclusive && one->status.pid != 0);
@@ -79,7 +79,11 @@ bool Healing::is_stuck_with_alert(const ClusterState& state, const WorkloadSpec&
                          (keeps_data(spec) || (is_left_alone && spec.restart.elsewhere != true)));
   };
   const bool stays = std::ranges::all_of(placements_of(state, spec.name), is_bound);
-  return (stays || needs_operator(state, spec)) &&
+  const auto cannot_release = [&](const Placement* one) {
+    return one->node == sick_ && one->status.owes_release && !one->status.release_failure.empty();
+  };
+  return (stays || needs_operator(state, spec) ||
+          std::ranges::any_of(placements_of(state, spec.name), cannot_release)) &&
          std::ranges::any_of(state.alerts, [&](const auto& one) {
            return !one.second.over && text_in(one.second.labels, "workload") == spec.name;
          });

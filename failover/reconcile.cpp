@@ -7,6 +7,7 @@
 #include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/leases/promisers.h"
+#include "failover/placement/instances.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {

@@ -55,7 +55,9 @@ void RaftEngine::release_snapshot() {
     flush_outbox();
   }
   const bool is_sent = leading_ && !leading_->transfers.empty();
-  if (!is_sent && snapshot_size_ > options_.snapshot_kept_bytes) snapshot_data_.reset();
+  // No other can be taken before the next commit, which may need the follower that lacks it.
+  if (is_sent || library_.committed_configuration_index() > applied_) return;
+  if (snapshot_size_ > options_.snapshot_kept_bytes) snapshot_data_.reset();
 }
 
 void RaftEngine::own_snapshot_durable(const Write& write) {

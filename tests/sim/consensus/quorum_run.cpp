@@ -19,7 +19,6 @@ constexpr Duration kSlice = milliseconds(50);
 // An election takes a few timeouts, a snapshot that was lost is sent again after install_timeout.
 constexpr Duration kConverge = std::chrono::seconds(15);
 constexpr Duration kStall = std::chrono::seconds(4);  // of a disk: one may have begun before
-constexpr std::size_t kTail = 60;
 
 Duration log_uniform(Duration least, Duration most, Rng& rng) {
   const double share = static_cast<double>(rng.below(std::uint64_t{1001})) / 1000;
@@ -208,7 +207,7 @@ class QuorumRun {
     report_.changes = quorum_->counts().changes;
     report_.installs = quorum_->counts().installs;
     if (!report_.violations.empty()) {
-      report_.tail = quorum_->trace().tail(report_.violations.front().about, kTail);
+      report_.tail = quorum_->trace().tail(report_.violations.front().about, options_.tail);
     }
   }
 

@@ -101,10 +101,9 @@ bool has_stayed_active(const ClusterState& state, const Placement& copy,
 
 std::optional<rpc::Assignment> assignment_of(const ClusterState& state,
                                              const Placement& placement) {
-  if (placement.lost) return std::nullopt;
   // A finished instance is not run again. Its agent is asked for as long as it owes a release.
   const bool is_finished = placement.wanted == Wanted::Run && done(placement);
-  if (is_finished && !placement.status.owes_release) return std::nullopt;
+  if (placement.lost || (is_finished && !placement.status.owes_release)) return std::nullopt;
   rpc::Assignment item;
   item.instance = placement.instance;
   item.token = placement.token;
@@ -163,7 +162,7 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
     const auto found = state.placements.find(status.instance);
     if (found == state.placements.end() || found->second.node != node) continue;
     InstanceStatus known = found->second.status;
-    const bool stays_done = status.phase == Phase::Stopped && found->second.wanted == Wanted::Run;
+    const bool stays_done = status.pid == 0 && found->second.wanted == Wanted::Run;
     if (known.phase == Phase::Done && (status.phase == Phase::Done || stays_done)) {
       // A restarted agent has forgotten how it ended, but knows whether its hooks have succeeded.
       known.owes_release = status.owes_release;

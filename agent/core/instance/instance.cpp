@@ -74,6 +74,9 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& st
   status_.instance = assignment_.instance;
   status_.restarts = stored.restarts;
   status_.failed = true;
+  status_.owes_release = assignment_.owes_release;
+  if (assignment_.owes_release) make_lease();
+  owe_release();
   enter(Over{}, Phase::Done, kUnwatched, now);
 }
 

@@ -31,6 +31,11 @@ struct Releases : Leased {
              text_in(one.second.annotations, "description").starts_with("onRelease failed");
     });
   }
+  void restart_agent(const NodeName& node) {
+    world->restart(node);
+    ASSERT_TRUE(world->run_until([&] { return !world->alive(node); }, 10s));
+    world->start(node);
+  }
   void acknowledge() { ASSERT_TRUE(ask(Acknowledge{.workload = "db", .node = {}})); }
   static WorkloadSpec without_demote() {
     WorkloadSpec spec = group();
@@ -76,11 +81,15 @@ TEST_F(Releases, AMemberThatWasGivenUpIsAwaitedOnlyUntilItsDemoteSucceedsOrItsNo
     spec.restart.attempts = 1;
     spec.await_release = true;
     run(spec);
+    const InstanceId given_up = world->processes_on("n4").begin()->second.instance;
     for (int crash = 0; crash < 2; ++crash) {
       ASSERT_TRUE(world->run_until([&] { return serving() == "n4"; }, 30s));
       world->kill_process("n4", pid_on("n4"));
     }
     EXPECT_FALSE(moves_from("n4", 20s));
+    restart_agent("n4");
+    EXPECT_FALSE(moves_from("n4", 20s));
+    EXPECT_EQ(world->state()->placements.at(given_up).status.phase, Phase::Done);
     if (reboots) {
       world->power_off("n4");
       world->start("n4");
@@ -90,6 +99,24 @@ TEST_F(Releases, AMemberThatWasGivenUpIsAwaitedOnlyUntilItsDemoteSucceedsOrItsNo
     EXPECT_TRUE(moves_from("n4", 10s)) << reboots;
     EXPECT_EQ(world->violation(), "");
   }
+}
+
+TEST_F(Releases, TheNextAgentRepeatsTheReleaseOfAnInstanceThatRunsOnce) {
+  WorkloadSpec spec = exclusive();
+  spec.restart.when = RestartWhen::Never;
+  begin(spec, true);
+  const InstanceId instance = world->processes_on(first).begin()->second.instance;
+  const auto owes = [&] {
+    const auto state = world->state();
+    return state->placements.contains(instance) &&
+           state->placements.at(instance).status.owes_release;
+  };
+  world->kill_process(first, pid_on(first));
+  world->run_for(5s);
+  restart_agent(first);
+  EXPECT_FALSE(world->run_until([&] { return !owes(); }, 20s));
+  busy.clear();
+  EXPECT_TRUE(world->run_until([&] { return !owes(); }, 10s));
 }
 
 TEST_F(Releases, ASwitchoverIsCalledOffAndCanBeRepeated) {

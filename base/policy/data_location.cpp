@@ -43,6 +43,22 @@ void add_nodes(const std::vector<IndexHome>& homes, std::set<NodeName>& nodes) {
   for (const IndexHome& home : homes) nodes.insert(home.node);
 }
 
+// Where deleted workloads, and then jobs, have written to one of `sources`.
+std::vector<IndexHome> leftovers(const ClusterState& state,
+                                 const std::vector<std::string>& sources) {
+  std::vector<IndexHome> homes;
+  if (sources.empty()) return homes;
+  for (const auto& [name, left] : state.deleted_data) {
+    if (overlap(sources, left.volumes)) homes.append_range(left.homes);
+  }
+  for (const auto& [name, runs] : state.jobs) {
+    const WorkloadRecord& job = state.workloads.at(name);
+    if (!job.homes.empty() && keeps_data(job.spec) && overlap(sources, written_sources(job.spec)))
+      homes.push_back(job.homes.back());
+  }
+  return homes;
+}
+
 }  // namespace
 
 // The record learns a home only when an instance is no longer ready, so the instances count too. A
@@ -79,34 +95,16 @@ std::vector<std::string> written_sources(const WorkloadSpec& spec) {
   return volume_sources(spec, Access::Write);
 }
 
-std::set<NodeName> nodes_with_leftovers(const ClusterState& state, const WorkloadSpec& spec) {
-  const std::vector<std::string> sources = volume_sources(spec, Access::Read);
-  std::set<NodeName> nodes;
-  if (sources.empty()) return nodes;
-  for (const auto& [name, runs] : state.jobs) {
-    const WorkloadRecord& job = state.workloads.at(name);
-    if (!job.homes.empty() && keeps_data(job.spec) && overlap(sources, written_sources(job.spec)))
-      nodes.insert(job.homes.back().node);
-  }
-  for (const auto& [name, left] : state.deleted_data) {
-    if (overlap(sources, left.volumes)) add_nodes(left.homes, nodes);
-  }
-  return nodes;
-}
-
-NodeName absent_leftover(const ClusterState& state, const WorkloadSpec& spec, std::uint32_t index) {
-  if (class_of(spec) != WorkloadClass::Local) return {};
-  for (const NodeName& name : nodes_with_leftovers(state, spec)) {
-    const auto node = state.nodes.find(name);
-    if (node == state.nodes.end()) continue;
+NodeName inherited_home(const ClusterState& state, const WorkloadSpec& spec, std::uint32_t index) {
+  if (!keeps_data(spec)) return {};
+  for (const IndexHome& home : leftovers(state, written_sources(spec))) {
+    const auto node = state.nodes.find(home.node);
+    if (home.index != index || node == state.nodes.end()) continue;
     const NodeInfo& info = node->second.info;
     const auto is_met = [&](const Constraint& one) {
       return meets(info.name, info.zone, info.labels, one);
     };
-    const Cause absence = absence_of(&node->second, spec);
-    if (absence != Cause::Unknown && absence != Cause::NodeRemoved &&
-        std::ranges::all_of(spec.constraints, is_met) && index-- == 0)
-      return name;
+    if (std::ranges::all_of(spec.constraints, is_met)) return home.node;
   }
   return {};
 }
@@ -120,7 +118,8 @@ std::set<NodeName> nodes_with_volumes(const ClusterState& state, const WorkloadS
     if (!spec.job && keeps_data(spec) && overlap(sources, written_sources(spec)))
       add_nodes(homes_in_use(state, record), nodes);
   }
-  return nodes.empty() ? nodes_with_leftovers(state, job) : nodes;
+  if (nodes.empty()) add_nodes(leftovers(state, sources), nodes);
+  return nodes;
 }
 
 bool has_local_data(const ClusterState& state, const NodeName& node) {

@@ -22,15 +22,12 @@ namespace muster {
 
 // The names of its host volumes, and the node's paths of its other writable volumes.
 [[nodiscard]] std::vector<std::string> written_sources(const WorkloadSpec& spec);
-// The nodes on which jobs and deleted workloads have left data in the volumes of `spec`.
-[[nodiscard]] std::set<NodeName> nodes_with_leftovers(const ClusterState& state,
-                                                      const WorkloadSpec& spec);
-// The one of those that an index without a home waits for, as after a rename: it is away or
-// draining, and meets the constraints. Empty if there is none, or `spec` has no `data: local`.
-[[nodiscard]] NodeName absent_leftover(const ClusterState& state, const WorkloadSpec& spec,
-                                       std::uint32_t index);
+// The node on which a job or a deleted workload has written to the same volumes as this index, as
+// before a rename. Empty if none meets the constraints, or if `spec` has no `data: local`.
+[[nodiscard]] NodeName inherited_home(const ClusterState& state, const WorkloadSpec& spec,
+                                      std::uint32_t index);
 // The nodes on which a job finds the data of its volumes: the homes of the services that use them,
-// or else nodes_with_leftovers(). Empty if it may run anywhere.
+// or else those of deleted workloads and other jobs. Empty if it may run anywhere.
 [[nodiscard]] std::set<NodeName> nodes_with_volumes(const ClusterState& state,
                                                     const WorkloadSpec& job);
 

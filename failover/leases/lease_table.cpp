@@ -110,9 +110,7 @@ std::string LeaseTable::why_not_taken(const ClusterState& state, const Placement
   const auto record = state.workloads.find(placement.workload);
   const bool is_unknown = record != state.workloads.end() && record->second.holder_unknown;
   const Instant known_at = is_unknown ? reports_by(state, record->second.spec) : Instant{};
-  const auto is_idle = [](const Placement* one) {
-    return one->status.standing == Standing::Standby;
-  };
+  const auto is_idle = [](const auto* one) { return one->status.standing == Standing::Standby; };
   const bool is_free = is_unknown && known_at == Instant{} && grant.instance == 0 &&
                        only_shares_address(record->second.spec) &&
                        std::ranges::all_of(placements_of(state, placement.workload), is_idle);

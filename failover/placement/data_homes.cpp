@@ -70,10 +70,10 @@ void DataHomes::find_vacancies() {
 }
 
 DataHomes::Vacancy DataHomes::vacancy_of(std::uint32_t index) const {
-  Vacancy vacancy{index};
-  if (homes_.contains(index)) vacancy.home = homes_of(index).front();
-  if (homes_.empty() && !by_index_.contains(index))
-    vacancy.home = absent_leftover(draft_.state(), record_.spec, index);
+  const bool is_new = !homes_.contains(index);
+  Vacancy vacancy{index, is_new ? NodeName() : homes_of(index).front()};
+  if (is_new && !by_index_.contains(index))
+    vacancy.home = inherited_home(draft_.state(), record_.spec, index);
   if (!is_replaced_at_home(record_)) return vacancy;
   const Placement* leaving = nullptr;
   for (auto [next, end] = by_index_.equal_range(index); next != end; ++next) {
@@ -82,7 +82,9 @@ DataHomes::Vacancy DataHomes::vacancy_of(std::uint32_t index) const {
     if (one->wanted == Wanted::Run && !stays(*one)) leaving = one;
     if (!done(*one) && !record_.spec.exclusive) vacancy.predecessor = one;
   }
-  vacancy.is_bound = is_awaited(vacancy.home, leaving) && !is_taken(vacancy.home);
+  // An inherited home is only preferred while it is there, because the workload may not fit on it.
+  vacancy.is_bound = is_awaited(vacancy.home, leaving) && !is_taken(vacancy.home) &&
+                     !(is_new && takes_successor(*draft_.occupancy().node(vacancy.home)));
   return vacancy;
 }
 
@@ -126,9 +128,8 @@ void DataHomes::restrict(const Placement* replaces, PlacementRequest& request) c
   const std::vector<Vacancy> wanted = vacancies_for(replaces);
   request.only_at_home = (is_replaced_at_home(record_) || (record_.spec.job && !wanted.empty())) &&
                          std::ranges::all_of(wanted, &Vacancy::is_bound);
-  if (homes_.empty() && !wanted.empty() && !record_.spec.job) {
-    const auto& nodes_with = record_.replicas() == 1 ? nodes_with_volumes : nodes_with_leftovers;
-    for (const NodeName& node : nodes_with(draft_.state(), record_.spec))
+  if (homes_.empty() && !wanted.empty() && !record_.spec.job && record_.replicas() == 1) {
+    for (const NodeName& node : nodes_with_volumes(draft_.state(), record_.spec))
       request.homes[node] = !in_use_.contains(node);
   }
   if (record_.replicas() > 1) {
@@ -155,6 +156,7 @@ void DataHomes::restrict(const Placement* replaces, PlacementRequest& request) c
              home != request.gone && std::ranges::count(request.given_up_on, home) == 0;
     });
     if (usable != homes.end()) request.homes[*usable] = true;
+    if (homes.empty() && !vacancy.home.empty()) request.homes[vacancy.home] = true;
   }
 }
 

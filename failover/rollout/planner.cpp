@@ -17,8 +17,7 @@ namespace muster::failover {
 
 void RolloutPlanner::add_instances() {
   if (!surges()) return placer_.fill();
-  while (surge_once()) {
-  }
+  while (surge_once()) continue;
   if (!draft_.is_stuck()) draft_.placeable();
 }
 

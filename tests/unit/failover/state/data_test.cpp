@@ -83,10 +83,41 @@ TEST_F(DataTest, ARenamedWorkloadWaitsForTheNodeOfItsVolumeUnlessThatIsRuledOut)
   run(made);
   EXPECT_TRUE(where("renamed").empty());
   EXPECT_TRUE(state.unplaceable.contains("renamed"));
+  made.name = "reader";
+  made.volumes = {"/srv:/data:ro"};
+  run(made);
+  EXPECT_EQ(where("reader"), Names{"n1"});
   made.name = "other";
+  made.volumes = {"/srv/shop:/data"};
   made.constraints = {{"node", true, "n1"}};
   run(made);
   EXPECT_EQ(where("other"), Names{"n1"});
+}
+
+TEST_F(DataTest, EachIndexOfARenamedWorkloadReturnsToItsOwnNode) {
+  nodes(3);
+  WorkloadSpec made = spec("store", 3);
+  made.data.reset();
+  made.volumes = {"/srv/shop:/data"};
+  run(made);
+  const auto homes = [&] {
+    std::map<std::uint32_t, NodeName> found;
+    for (const IndexHome& home : present_homes(state, state.workloads.at(made.name)))
+      found[home.index] = home.node;
+    return found;
+  };
+  const auto before = homes();
+  now(StopWorkload{"store"});
+  finish();
+  fails(before.at(1));
+  up("n0");
+  made.name = "renamed";
+  run(made);
+  finish();
+  EXPECT_EQ(homes(), (decltype(before){{0, before.at(0)}, {2, before.at(2)}}));
+  returns(before.at(1));
+  finish();
+  EXPECT_EQ(homes(), before);
 }
 
 TEST_F(DataTest, ASecondUserOfAVolumeGoesWhereItsDataIs) {

@@ -141,6 +141,8 @@ endforeach()
 foreach(seeds 1..250 251..500)
   muster_sim_test(consensus.${seeds} --mode consensus --seeds ${seeds})
 endforeach()
+# A restarted leader knows of a committed change of masters that it has not applied, and must send its snapshot.
+muster_sim_seeds(consensus SEEDS 85435835)
 # Those that begin with one master, as `muster init` does.
 muster_sim_test(consensus.one --mode consensus --masters 1 --seeds 1..100)
 muster_sim_test(leases --mode leases --seeds 1..100 --seconds 60)
@@ -162,6 +164,8 @@ muster_sim_test(operations --mode operations --seeds 1..480)
 # Rare orders of events: a standby that is back on its old stream (3508), that is removed (3477) or that returns after a
 # recovery (6306), a node that is forgotten while its stream lives (3657), and a stop amid an unproven promotion (3878).
 muster_sim_seeds(operations SEEDS 3477 3508 3657 3878 6306)
+# A standby leaves in failsafe mode, just before the cut heals.
+muster_sim_seeds(operations SEEDS 158510339)
 # Each sickness twice.
 muster_sim_test(healing --mode healing --seeds 1..186)
 # The predecessor of an exclusive instance hangs in the kernel.
@@ -170,6 +174,9 @@ muster_sim_seeds(healing SEEDS 538)
 muster_sim_seeds(healing SEEDS 100207288)
 # A canary crashes after its node's clock has jumped.
 muster_sim_seeds(agents SEEDS 802)
+# For the checker of local data: a move that was allowed, and instances from just before a workload became local.
+muster_sim_seeds(agents SEEDS 85435914)
+muster_sim_seeds(alerts SEEDS 85436000 OPTIONS --seconds 45)
 muster_sim_test(alerts --mode alerts --seeds 1..200 --seconds 45)
 muster_sim_test(services --mode services --seeds 1..200 --seconds 45)
 muster_sim_test(config --mode config --seeds 1..100)

@@ -255,7 +255,12 @@ void Operations::give_command() {
       pair_.operation == Operation::Switch && !world_.processes_on(node).empty();
   // Scaling applies the spec again, which failing hooks may have rolled back.
   const bool releases = pair_.operation == Operation::Scale && is_rolled_back_;
-  if (moves_holder(pair_) || has_standby || releases) checker_.allow_demotion();
+  // The lease of a replica expires without the standby's promise. The checker sees that only in a
+  // group, whose member is then paused.
+  const bool ends_failsafe = pair_.situation == Situation::Failsafe && !spec_.group &&
+                             pair_.operation == Operation::StopAgent &&
+                             pair_.target == Target::Standby;
+  if (moves_holder(pair_) || has_standby || releases || ends_failsafe) checker_.allow_demotion();
   operator_.carry_out(pair_.operation, node);
 }
 

@@ -106,6 +106,13 @@ bool was_just_deleted(const std::deque<ClusterState>& states, const std::string&
   });
 }
 
+// The instance may have been placed just before its workload became local.
+bool is_local(const ClusterState& state, const Placement& placed) {
+  const auto record = state.workloads.find(placed.workload);
+  return record != state.workloads.end() && class_of(record->second.spec) == WorkloadClass::Local &&
+         class_of(failover::spec_of(record->second, placed.revision)) == WorkloadClass::Local;
+}
+
 bool is_allowed(const WorkloadSpec& spec, Cause cause) {
   const bool may_move = spec.restart.elsewhere == true && !keeps_data(spec);
   return (may_move && (cause == Cause::Unready || cause == Cause::CrashLoop)) ||
@@ -151,9 +158,7 @@ std::string CauseChecker::judge_stop(const Placement& stopped) const {
 
 std::string CauseChecker::judge_start(const ClusterState& state, const Placement& placed) const {
   const auto record = state.workloads.find(placed.workload);
-  if (record == state.workloads.end() || class_of(record->second.spec) != WorkloadClass::Local ||
-      placed.instance < state.unrecorded_below)
-    return "";
+  if (!is_local(state, placed) || placed.instance < state.unrecorded_below) return "";
   const auto is_given_up = [&](const NodeName& name) {
     return std::ranges::any_of(states_, [&](const ClusterState& one) {
       const auto node = one.nodes.find(name);
@@ -207,10 +212,12 @@ void CauseChecker::on_state(const ClusterState& state, std::vector<std::string>&
     if (!found.empty())
       wrong.push_back(failover::instance_status_text(was != nullptr ? was->second : placement) +
                       " (" + placement.workload + "); " + found);
-    const auto record = state.workloads.find(placement.workload);
-    if (was == nullptr && record != state.workloads.end() &&
-        class_of(record->second.spec) == WorkloadClass::Local)
+    if (was == nullptr && is_local(state, placement)) {
       local_.insert(placement.instance);
+      // An index that was allowed to leave its data has no home until it is ready again.
+      const auto home = homes_.find({placement.workload, placement.index.value_or(0)});
+      if (home != homes_.end() && home->second != placement.node) homes_.erase(home);
+    }
     note_home(state, placement);
   });
 }

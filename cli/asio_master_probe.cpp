@@ -1,6 +1,7 @@
 #include "cli/asio_master_probe.h"
 
 #include <memory>
+#include <set>
 #include <utility>
 
 #include <asio/executor_work_guard.hpp>
@@ -13,7 +14,6 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kMasterProbeTimeout = std::chrono::seconds(2);
-constexpr StreamId kProbeStream = 1;
 
 // Null in a plain cluster, or if the node's identity cannot be loaded. In a secured cluster the
 // probe then learns only whether the connection is accepted.
@@ -25,8 +25,9 @@ std::shared_ptr<const identity::OpensslTls> tls_of(const Config& config) {
 
 }  // namespace
 
-MasterPresence probe_master(const Config& config, const std::string& cluster_id, MasterId self,
-                            const Address& rpc) {
+std::vector<MasterPresence> probe_masters(const Config& config, const std::string& cluster_id,
+                                          MasterId self, const std::vector<Address>& others) {
+  if (others.empty()) return {};
   rpc::Hello hello;
   hello.cluster = config.cluster;
   hello.from = config.node.name;
@@ -35,31 +36,36 @@ MasterPresence probe_master(const Config& config, const std::string& cluster_id,
   hello.master_id = self;
 
   asio::io_context io;
-  MasterPresence presence = MasterPresence::Absent;
+  std::vector found(others.size(), MasterPresence::Absent);  // stream 1 is the first
+  std::set<StreamId> ended;
+  const auto end = [&](StreamId stream) {
+    ended.insert(stream);
+    if (ended.size() == others.size()) io.stop();
+  };
   std::unique_ptr<AsioRpc> client;
   AsioRpc::Handlers handlers;
-  handlers.on_reached = [&](StreamId) { presence = MasterPresence::Present; };
+  handlers.on_reached = [&](StreamId stream) { found.at(stream - 1) = MasterPresence::Present; };
   handlers.on_opened = [&](StreamId stream, const AsioRpc::Peer&) {
-    presence = MasterPresence::Present;
+    found.at(stream - 1) = MasterPresence::Present;
     client->send(stream, hello);
     client->flush();
   };
-  handlers.on_frame = [&](StreamId, const rpc::Frame& frame) {
+  handlers.on_frame = [&](StreamId stream, const rpc::Frame& frame) {
     if (const auto* reply = get_if<rpc::HelloReply>(&frame)) {
       const bool other_cluster =
           !cluster_id.empty() && !reply->cluster_id.empty() && reply->cluster_id != cluster_id;
-      if (reply->blank) presence = MasterPresence::Emptied;
-      if (other_cluster) presence = MasterPresence::Foreign;
+      if (reply->blank) found.at(stream - 1) = MasterPresence::Emptied;
+      if (other_cluster) found.at(stream - 1) = MasterPresence::Foreign;
     }
-    io.stop();
+    end(stream);
   };
-  handlers.on_closed = [&](StreamId, const std::string&) { io.stop(); };
+  handlers.on_closed = [&](StreamId stream, const std::string&) { end(stream); };
   handlers.on_dropped = [](const AsioRpc::Dropped&) {};  // on_closed follows
   client = AsioRpc::client(io, tls_of(config), std::move(handlers));
-  client->connect(kProbeStream, rpc);
+  for (StreamId stream = 0; const Address& rpc : others) client->connect(++stream, rpc);
   const auto work = asio::make_work_guard(io);  // a TLS handshake runs on another thread
   io.run_for(kMasterProbeTimeout);
-  return presence;
+  return found;
 }
 
 }  // namespace muster::agent

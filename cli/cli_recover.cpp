@@ -94,6 +94,7 @@ Result<Survivor> read_survivor(const Config& config) {
   }
   const MasterId self = stored->self != 0 ? stored->self : master_id(config.node.name);
   Survivor survivor{std::move(*stored), std::move(*state), false, {}};
+  std::vector<Address> addresses;
   for (const raft::Server& server : failover::newest_configuration(survivor.stored)) {
     if (server.id == self) {
       survivor.voter = server.voter;
@@ -101,10 +102,12 @@ Result<Survivor> read_survivor(const Config& config) {
     } else {
       const Result<Address> rpc = parse_address(server.address);
       if (!rpc) return fail(Code::DataLoss, path + " cannot be used: " + rpc.error().text);
-      survivor.others.push_back({name_of(survivor.state, server), server.address, server.voter,
-                                 probe_master(config, survivor.state.id, self, *rpc)});
+      survivor.others.push_back({name_of(survivor.state, server), server.address, server.voter});
+      addresses.push_back(*rpc);
     }
   }
+  const std::vector found = probe_masters(config, survivor.state.id, self, addresses);
+  for (std::size_t i = 0; i < found.size(); ++i) survivor.others[i].presence = found[i];
   return survivor;
 }
 

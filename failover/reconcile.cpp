@@ -1,6 +1,7 @@
 #include "failover/reconcile.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
@@ -161,18 +162,17 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
     }
     const auto found = state.placements.find(status.instance);
     if (found == state.placements.end() || found->second.node != node) continue;
-    InstanceStatus known = found->second.status;
+    const InstanceStatus& known = found->second.status;
     const bool stays_done = status.pid == 0 && found->second.wanted == Wanted::Run;
     if (known.phase == Phase::Done && (status.phase == Phase::Done || stays_done)) {
       // A restarted agent has forgotten how it ended, but knows whether its hooks have succeeded.
-      known.owes_release = status.owes_release;
-      known.release_failure = std::move(status.release_failure);
-      status = std::move(known);
+      InstanceStatus reported = std::exchange(status, known);
+      status.owes_release = reported.owes_release;
+      status.release_failure = std::move(reported.release_failure);
     } else if (only_adopted(found->second, status)) {
-      known.paused = status.paused;  // the new agent knows that at once
-      status = std::move(known);
+      status.paused = std::exchange(status, known).paused;  // the new agent knows that at once
     }
-    if (found->second.status != status) fresh.push_back(std::move(status));
+    if (known != status) fresh.push_back(std::move(status));
   }
   return fresh;
 }

@@ -1,6 +1,10 @@
 #include "alerting/alert.h"
 
 #include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/text.h"
 
 namespace muster::alerting {
 namespace {
@@ -112,6 +116,30 @@ std::string group_key(const Labels& group, std::string_view route) {
   }
   key += '}';
   return key;
+}
+
+Priority priority_of(const Alert& alert) {
+  using enum Priority;
+  static constexpr auto kSeverities =
+      std::to_array<std::pair<std::string_view, Priority>>({{"critical", Critical},
+                                                            {"emergency", Critical},
+                                                            {"fatal", Critical},
+                                                            {"page", Critical},
+                                                            {"error", Error},
+                                                            {"high", Error},
+                                                            {"major", Error},
+                                                            {"warning", Warning},
+                                                            {"warn", Warning},
+                                                            {"medium", Warning},
+                                                            {"minor", Warning},
+                                                            {"info", Info},
+                                                            {"low", Info},
+                                                            {"none", Info}});
+  const std::string_view severity = text_in(alert.labels, "severity");
+  for (const auto& [name, priority] : kSeverities) {
+    if (equal_ignoring_case(name, severity)) return priority;
+  }
+  return Unrated;
 }
 
 }  // namespace muster::alerting

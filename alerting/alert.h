@@ -4,6 +4,7 @@
 // fingerprints and group keys are Alertmanager's, so that its receivers work unchanged.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -58,5 +59,10 @@ struct Alert {
 
 // As Go's %q does for what can be in a label; bytes above 0x7f stay as they are.
 [[nodiscard]] std::string go_quoted(std::string_view text);
+
+// The rank of the label `severity`, from least to most urgent. An alert without a known severity
+// must still wake somebody.
+enum class Priority : std::uint8_t { Info, Warning, Unrated, Error, Critical };
+[[nodiscard]] Priority priority_of(const Alert& alert);
 
 }  // namespace muster::alerting

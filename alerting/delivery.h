@@ -32,9 +32,8 @@ struct DeliveryOutcome {
 [[nodiscard]] constexpr bool worth_a_retry(int status) {
   return status == 0 || status == 408 || status == 425 || status == 429 || status >= 500;
 }
-// Whether a retry would get the same result: a permanent redirect, or a 4xx status other than 408,
-// 425 and 429.
-[[nodiscard]] constexpr bool is_final(int status) {
+// A permanent redirect, or a 4xx status other than 408, 425 and 429.
+[[nodiscard]] constexpr bool is_rejection(int status) {
   return status == 301 || status == 308 ||
          (status >= 400 && status < 500 && !worth_a_retry(status));
 }
@@ -53,7 +52,7 @@ struct DeliveryOptions {
   // How long to wait for a driver beyond Integration::timeout.
   Duration driver_grace = std::chrono::seconds(20);
   // A resolved notification is dropped if its receiver has not accepted it within this time.
-  Duration resolved_kept_for = std::chrono::hours(4);
+  Duration resolved_kept_for = std::chrono::hours(24);
   int deliveries_max = 8;  // concurrent deliveries per integration
 
   // Returns min(retry_initial x 1.5^failures, retry_cap), but at least the response's Retry-After.

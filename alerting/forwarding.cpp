@@ -49,7 +49,7 @@ void Forwarding::end(const std::string& id, WallTime at, Instant now) {
 void Forwarding::on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, Instant now) {
   for (Target& target : targets_) {
     if (target.delivery != id || id == 0) continue;
-    const bool done = succeeded(outcome.status) || is_final(outcome.status);
+    const bool done = succeeded(outcome.status) || is_rejection(outcome.status);
     if (!done) target.unsent.insert(target.sent.begin(), target.sent.end());
     target.not_before = done ? now : now + options_.back_off(target.failures, outcome);
     target.failures = done ? 0 : target.failures + 1;

@@ -268,4 +268,13 @@ std::string to_postable_json(const Notification& notification) {
   return out;
 }
 
+Priority priority_of(const Notification& notification) {
+  const bool fires = notification.firing() > 0;
+  Priority highest = Priority::Info;
+  for (const NotifiedAlert& one : notification.alerts) {
+    if (one.firing == fires) highest = std::max(highest, priority_of(one.alert));
+  }
+  return highest;
+}
+
 }  // namespace muster::alerting

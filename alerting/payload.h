@@ -62,4 +62,7 @@ void sort_for_reading(std::vector<NotifiedAlert>& alerts);
 // none for UTC, without seconds, or a day alone. Nothing: it is none.
 [[nodiscard]] std::optional<WallTime> from_iso8601(std::string_view text);
 
+// The highest among the firing alerts, or among the resolved ones if none fires.
+[[nodiscard]] Priority priority_of(const Notification& notification);
+
 }  // namespace muster::alerting

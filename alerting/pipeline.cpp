@@ -73,10 +73,9 @@ void Pipeline::restore(const std::string& id, const AlertRecord& record, WallTim
                      (flow.path.after == Duration{0} || wall - record.starts_at >= flow.path.after);
     if (!old && found == nullptr) continue;
     if (!old) told = *found;
-    const bool accepted = told.accepted_at != WallTime{};
+    const bool accepted = told.accepted_at != WallTime{} && told.problem.empty();
     state = {number, told.since, true, accepted, !accepted};
-    state.refused = accepted && !told.problem.empty();
-    if (told.accepted_at <= flow.accepted_at) continue;
+    if (!accepted || told.accepted_at <= flow.accepted_at) continue;
     flow.accepted_at = told.accepted_at;
     const Duration ago = std::clamp<WallTime::duration>(
         wall - told.accepted_at, {}, std::chrono::ceil<WallTime::duration>(route.repeat_interval));
@@ -205,14 +204,8 @@ void Pipeline::carry_over(Flow was) {
 // What it has answered so far says nothing of its new settings.
 void Pipeline::reset_failures(Flow& flow) {
   if (flow.sending) flow.sending->outdated = flow.sending->id != 0;
-  bool waits = std::exchange(flow.failures, 0) > 0;
-  for (const Member& member : flow.members) {
-    NotificationState& state = *member.tracked->state_in(flow.path.flow);
-    if (!std::exchange(state.refused, false)) continue;
-    state.accepted = false;
-    waits = true;
-  }
-  if (waits) flow.not_before = Instant::min();
+  if (std::exchange(flow.failures, 0) + std::exchange(flow.refusals, 0) > 0)
+    flow.not_before = flow.repeat_at = Instant::min();
 }
 
 void Pipeline::configure(DeliveryOptions options) {
@@ -225,7 +218,7 @@ void Pipeline::configure(DeliveryOptions options) {
       const Integration* const is = find_same_integration(*options_.config, was);
       const auto lane = lanes_.find(was.name);
       if (lane != lanes_.end() && (is == nullptr || *is != was))
-        lane->second.paused_until = Instant::min();
+        lane->second = {.queue = {}, .ready = {}, .sending = lane->second.sending};
     }
   }
   for (auto was = old.begin(); was != old.end();) {
@@ -337,14 +330,15 @@ Instant Pipeline::due_of(Flow& flow, Instant now) const {
     return now + std::clamp<WallTime::duration>(at - wall_, {}, std::chrono::minutes(1));
   };
   bool news = false;
-  bool check_fails = false;
+  bool is_repeat = true;  // of a message that was refused, or a reminder
   WallTime escalates = WallTime::max();
   WallTime reminds = WallTime::max();
   for (const auto& [head, tracked] : flow.members) {
     const NotificationState& state = *tracked->state_in(flow.path.flow);
-    news = needs_notification(flow, *tracked, state);
-    if (news) {
-      check_fails = has_newly_failing_check(flow);
+    if (needs_notification(flow, *tracked, state)) {
+      news = true;
+      is_repeat = state.refused_as == tracked->firing;
+      if (is_repeat) continue;
       break;
     }
     const Alert& alert = tracked->alert;
@@ -358,18 +352,13 @@ Instant Pipeline::due_of(Flow& flow, Instant now) const {
   const Duration wait = flow.path.after == Duration{0} ? route.group_wait : Duration{0};
   const Instant wanted =
       flow.news_at ? *flow.news_at + wait : std::max(flow.reminder_at, instant_of(reminds));
+  const bool check_fails = !is_repeat && has_newly_failing_check(flow);
   const Duration sooner = check_fails ? route.group_interval - kBetweenFailingChecks : Duration{0};
-  const Instant due = std::max(wanted, flow.not_before - sooner);
-  if (due > now) return news ? due : std::min(due, instant_of(escalates));
+  const Instant due =
+      std::max({wanted, flow.not_before - sooner, is_repeat ? flow.repeat_at : Instant::min()});
+  if (due > now) return !is_repeat ? due : std::min(due, instant_of(escalates));
   if (is_open(*options_.config, route, wall_)) return due;
   return instant_of(std::chrono::floor<std::chrono::minutes>(wall_) + std::chrono::minutes(1));
-}
-
-void Pipeline::schedule(Flow& flow, Instant due) {
-  Lane& lane = lanes_[flow.path.to->name];
-  lane.queue.erase({flow.due, flow.path.flow});
-  flow.due = due;
-  if (due != kNever) lane.queue.emplace(due, flow.path.flow);
 }
 
 void Pipeline::erase_flow(std::uint64_t number) {
@@ -395,8 +384,8 @@ void Pipeline::conclude(Instant now) {
   }
   deadline_ = kNever;
   for (const auto& [name, lane] : lanes_) {
-    if (lane.queue.empty() || lane.sending >= options_.deliveries_max) continue;
-    deadline_ = std::min(deadline_, std::max(lane.queue.begin()->first, lane.paused_until));
+    const Instant next = lane.queue.empty() ? kNever : lane.queue.begin()->first;
+    deadline_ = std::min({deadline_, next, next_turn(lane)});
   }
   for (const auto& [id, one] : under_way_) deadline_ = std::min(deadline_, one.give_up_at);
 }
@@ -409,15 +398,7 @@ void Pipeline::tick(WallTime wall, Instant now) {
     if (one.give_up_at <= now) end_delivery(flows_.at(one.flow), {0, {}, "no answer"}, now);
   }
   conclude(now);
-  for (auto& [name, lane] : lanes_) {
-    while (!lane.queue.empty() && lane.queue.begin()->first <= now && lane.paused_until <= now &&
-           lane.sending < options_.deliveries_max) {
-      Flow& flow = flows_.at(lane.queue.begin()->second);
-      const Instant due = due_of(flow, now);
-      schedule(flow, due > now ? due : kNever);
-      if (due <= now) begin_sending(flow, now);
-    }
-  }
+  for (auto& [name, lane] : lanes_) take_turns(lane, now);
   conclude(now);
 }
 

@@ -15,6 +15,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -66,10 +67,9 @@ class Pipeline {
   // that are `lost`: they are left out, and announced again.
   void unannounce(std::uint64_t flow, const std::function<bool(std::string_view id)>& lost);
   void on_noted(std::uint64_t flow, WallTime wall, Instant now);
-  // How Deliver `id` ended. 2xx: accepted. No answer, 5xx, 408, 425 and 429: tried again with
-  // back-off, not before Retry-After. What is_final(): the receiver was told and is asked again
-  // with the next reminder only. Any other status: tried again with the next group_interval. A
-  // late, repeated or unknown id is ignored.
+  // How Deliver `id` ended. The notification is owed until the status is 2xx. A failure is retried
+  // soon. A refusal, which is any other status, is retried slowly, or with the group's next change.
+  // A late, repeated or unknown id is ignored.
   void on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, WallTime wall, Instant now);
   // Sends what is due. Pre: `now` never goes back, here and above.
   void tick(WallTime wall, Instant now);
@@ -87,12 +87,12 @@ class Pipeline {
  private:
   struct NotificationState {  // of an alert in a flow
     std::uint64_t flow = 0;
-    WallTime since{};        // the first attempt; 0: none yet
-    bool perhaps = false;    // it may have been told to fire: the end must follow
-    bool accepted = false;   // it was, and is not to be told again; only with `perhaps`
-    bool announced = false;  // on record as `perhaps` and not `accepted`
-    bool retired = false;    // its route leads elsewhere now: only its end is told here
-    bool refused = false;    // `accepted` only in that asking again would change nothing
+    WallTime since{};                  // the first attempt; 0: none yet
+    bool perhaps = false;              // it may have been told to fire: the end must follow
+    bool accepted = false;             // it was, and is not to be told again; only with `perhaps`
+    bool announced = false;            // on record as `perhaps` and not `accepted`
+    bool retired = false;              // its route leads elsewhere now: only its end is told here
+    std::optional<bool> refused_as{};  // Tracked::firing, in the last message that was refused
   };
   struct Tracked {
     Alert alert;
@@ -123,15 +123,22 @@ class Pipeline {
     std::optional<Instant> news_at{};  // since when there is something untold
     Instant not_before = Instant::min();
     Instant reminder_at = kNever;
-    WallTime accepted_at{};  // of the last one that ended so
-    int failures = 0;        // since then
+    WallTime accepted_at{};              // of the last one that ended so
+    int failures = 0;                    // since then
+    int refusals = 0;                    // likewise
+    Instant repeat_at = Instant::min();  // of the message that was refused
     std::optional<Sending> sending{};
     Instant due = kNever;   // of the next look at it; while it is not kNever, it is in its Lane
     bool has_ends = false;  // release() may find something
+    Priority priority = Priority::Info;  // while it is in Lane::ready
   };
-  struct Lane {  // of an integration
+  struct Lane {                                            // of an integration
+    using Turn = std::tuple<int, Instant, std::uint64_t>;  // the most severe comes first
     std::set<std::pair<Instant, std::uint64_t>> queue;
+    std::set<Turn> ready;  // flows that are due, and wait for the receiver
     int sending = 0;
+    bool is_slow = false;                   // it gets one notification at a time, until none is due
+    int pauses = 0;                         // since it last accepted one
     Instant paused_until = Instant::min();  // it has asked for that
     Instant complain_at = Instant::min();   // not before: of a failure, as an event
   };
@@ -160,10 +167,14 @@ class Pipeline {
                                         const NotificationState& state) const;
   [[nodiscard]] bool has_newly_failing_check(const Flow& flow) const;  // that is not kept waiting
   [[nodiscard]] Instant due_of(Flow& flow, Instant now) const;
-  void schedule(Flow& flow, Instant due);
   void conclude(Instant now);
 
   // pipeline_sending.cpp
+  void schedule(Flow& flow, Instant due);
+  [[nodiscard]] static Lane::Turn turn_of(const Flow& flow);
+  [[nodiscard]] Instant next_turn(const Lane& lane) const;
+  void take_turns(Lane& lane, Instant now);
+  void adjust_pace(Lane& lane, const DeliveryOutcome& outcome, Instant now) const;
   static void sort_members(Flow& flow);
   void begin_sending(Flow& flow, Instant now);
   [[nodiscard]] bool incident_goes_on(const Flow& flow) const;
@@ -173,8 +184,10 @@ class Pipeline {
   // Returns nulls if a new configuration has removed the alert from this flow.
   [[nodiscard]] std::pair<Tracked*, NotificationState*> find_state(const std::string& id,
                                                                    const Flow& flow);
-  void on_notified(Flow& flow, Sending finished, std::string refusal, Instant now);
+  void on_notified(Flow& flow, Sending finished, Instant now);
+  void on_refused(Flow& flow, const Sending& finished, const DeliveryOutcome& outcome, Instant now);
   void on_failed(Flow& flow, const Sending& finished, const DeliveryOutcome& outcome, Instant now);
+  void drop_old_ends(const Flow& flow, const Sending& finished, Instant now);
   void note(const Flow& flow, NotificationStep what, std::vector<std::string> ids,
             std::string why = {});
 

@@ -1,5 +1,6 @@
-// Builds notifications and handles the outcome of their delivery.
+// Builds notifications, paces them for each integration, and handles the outcome of their delivery.
 #include <algorithm>
+#include <utility>
 
 #include "alerting/pipeline.h"
 #include "base/problem.h"
@@ -11,6 +12,9 @@ namespace {
 // integration.
 constexpr int kFailuresPerEvent = 3;
 constexpr Duration kFailureEventInterval = std::chrono::minutes(1);
+// The pause after a refusal doubles. The receiver may have acted on the message all the same.
+constexpr Duration kFirstPause = std::chrono::seconds(5);
+constexpr int kPauseDoublingsMax = 6;
 constexpr std::size_t kWhyBytesMax = 400;  // the state stores this text for each alert
 
 // Returns the value of Alertmanager's notification_reason.
@@ -177,18 +181,22 @@ void Pipeline::end_delivery(Flow& flow, const DeliveryOutcome& outcome, Instant 
     flow.not_before = Instant::min();  // the notification is still due
     return;
   }
-  const bool refused = is_final(outcome.status);
   Lane& lane = lanes_[flow.path.to->name];
-  const bool bad =
-      refused || (!succeeded(outcome.status) && flow.failures + 1 == kFailuresPerEvent);
-  if (bad && now >= lane.complain_at) {
+  adjust_pace(lane, outcome, now);
+  if (succeeded(outcome.status)) return on_notified(flow, std::move(finished), now);
+  const bool refused = !worth_a_retry(outcome.status);
+  if ((refused ? flow.refusals == 0 : flow.failures + 1 == kFailuresPerEvent) &&
+      now >= lane.complain_at) {
     lane.complain_at = now + kFailureEventInterval;
     note(flow, NotificationStep::Failed, refused ? std::vector<std::string>() : finished.firing,
-         outcome.error + (refused ? "; it is not sent again" : "; retrying"));
+         outcome.error + "; retrying");
   }
-  if (succeeded(outcome.status)) return on_notified(flow, std::move(finished), {}, now);
-  if (refused) return on_notified(flow, std::move(finished), outcome.error, now);
-  on_failed(flow, finished, outcome, now);
+  if (refused) {
+    on_refused(flow, finished, outcome, now);
+  } else {
+    on_failed(flow, finished, outcome, now);
+  }
+  drop_old_ends(flow, finished, now);
 }
 
 std::pair<Pipeline::Tracked*, Pipeline::NotificationState*> Pipeline::find_state(
@@ -198,8 +206,9 @@ std::pair<Pipeline::Tracked*, Pipeline::NotificationState*> Pipeline::find_state
   return {state != nullptr ? tracked : nullptr, state};
 }
 
-void Pipeline::on_notified(Flow& flow, Sending finished, std::string refusal, Instant now) {
-  flow.failures = 0;
+void Pipeline::on_notified(Flow& flow, Sending finished, Instant now) {
+  flow.failures = flow.refusals = 0;
+  flow.repeat_at = Instant::min();
   flow.accepted_at = wall_;
   flow.reminder_at = now + flow.path.route->repeat_interval;
   for (const bool firing : {true, false}) {
@@ -208,29 +217,97 @@ void Pipeline::on_notified(Flow& flow, Sending finished, std::string refusal, In
       if (state == nullptr) continue;
       *state = {state->flow,   firing ? state->since : WallTime{}, firing, firing, false,
                 state->retired};
-      state->refused = firing && !refusal.empty();
     }
   }
-  note(flow, NotificationStep::Accepted, std::move(finished.firing), std::move(refusal));
+  note(flow, NotificationStep::Accepted, std::move(finished.firing));
   note(flow, NotificationStep::Finished, std::move(finished.resolved));
+}
+
+// The masters record a refusal as the step Accepted with a reason.
+void Pipeline::on_refused(Flow& flow, const Sending& finished, const DeliveryOutcome& outcome,
+                          Instant now) {
+  flow.repeat_at = now + kFirstPause * (1 << std::min(flow.refusals++, kPauseDoublingsMax));
+  for (const bool firing : {true, false}) {
+    for (const std::string& id : firing ? finished.firing : finished.resolved) {
+      if (NotificationState* const state = find_state(id, flow).second) state->refused_as = firing;
+    }
+  }
+  note(flow, NotificationStep::Accepted, finished.firing, outcome.error);
 }
 
 void Pipeline::on_failed(Flow& flow, const Sending& finished, const DeliveryOutcome& outcome,
                          Instant now) {
-  const Instant again = now + options_.back_off(flow.failures++, outcome);
-  flow.not_before = worth_a_retry(outcome.status)
-                        ? again
-                        : std::max(finished.at + flow.path.route->group_interval, again);
-  if (outcome.retry_after) lanes_[flow.path.to->name].paused_until = again;
+  flow.not_before = now + options_.back_off(flow.failures++, outcome);
   for (const std::string& id : finished.first_sent) {
     NotificationState* const state = find_state(id, flow).second;
     if (state != nullptr && outcome.is_unsent) state->perhaps = false;
   }
+}
+
+void Pipeline::drop_old_ends(const Flow& flow, const Sending& finished, Instant now) {
   for (const std::string& id : finished.resolved) {
     const auto [tracked, state] = find_state(id, flow);
     if (state == nullptr) continue;
     if (!tracked->firing && now - tracked->resolved_at >= options_.resolved_kept_for)
       state->perhaps = false;
+  }
+}
+
+Pipeline::Lane::Turn Pipeline::turn_of(const Flow& flow) {
+  return {-std::to_underlying(flow.priority), flow.due, flow.path.flow};
+}
+
+void Pipeline::schedule(Flow& flow, Instant due) {
+  Lane& lane = lanes_[flow.path.to->name];
+  lane.queue.erase({flow.due, flow.path.flow});
+  lane.ready.erase(turn_of(flow));
+  flow.due = due;
+  if (due != kNever) lane.queue.emplace(due, flow.path.flow);
+}
+
+Instant Pipeline::next_turn(const Lane& lane) const {
+  const bool has_room = lane.sending < (lane.is_slow ? 1 : options_.deliveries_max);
+  return has_room && !lane.ready.empty() ? lane.paused_until : kNever;
+}
+
+// A flow's own waits pass while its integration is busy, so that it is ready in its turn.
+void Pipeline::take_turns(Lane& lane, Instant now) {
+  const auto is_due = [&](Flow& flow) {
+    const Instant due = due_of(flow, now);
+    schedule(flow, due > now ? due : kNever);
+    return due <= now;
+  };
+  while (!lane.queue.empty() && lane.queue.begin()->first <= now) {
+    const auto [since, number] = *lane.queue.begin();
+    Flow& flow = flows_.at(number);
+    if (!is_due(flow)) continue;
+    flow.due = since;
+    flow.priority = Priority::Info;
+    for (const Member& member : flow.members) {
+      if (member.tracked->firing)
+        flow.priority = std::max(flow.priority, priority_of(member.tracked->alert));
+    }
+    lane.ready.insert(turn_of(flow));
+  }
+  while (next_turn(lane) <= now) {
+    Flow& flow = flows_.at(std::get<2>(*lane.ready.begin()));
+    if (is_due(flow)) begin_sending(flow, now);
+  }
+}
+
+// A missing answer may be the fault of one message, so it does not pause the others.
+void Pipeline::adjust_pace(Lane& lane, const DeliveryOutcome& outcome, Instant now) const {
+  if (outcome.status == 0) lane.is_slow = true;
+  if (succeeded(outcome.status)) {
+    lane.pauses = 0;
+    if (lane.ready.empty() && (lane.queue.empty() || lane.queue.begin()->first > now))
+      lane.is_slow = false;
+  } else if (outcome.status == 429 || outcome.retry_after) {
+    // Requests that were under way together count once.
+    if (now >= lane.paused_until) ++lane.pauses;
+    const Duration pause = options_.back_off(lane.pauses - 1, outcome);
+    lane.paused_until = std::max(lane.paused_until, now + pause);
+    lane.is_slow = true;
   }
 }
 

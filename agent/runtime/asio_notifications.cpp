@@ -47,19 +47,18 @@ void AsioNotifications::deliver(alerting::Deliver order,
   const auto ended = [this, to = order.to, begun = control_now(),
                       done = std::move(done)](alerting::DeliveryOutcome out) {
     const bool good = alerting::succeeded(out.status);
-    const bool final = alerting::is_final(out.status);
+    const bool is_rejected = alerting::is_rejection(out.status);
     instruments_.observe("muster_notification_seconds", seconds(control_now() - begun));
     instruments_.count("muster_alerts_notifications_total",
                        {{"receiver", to->receiver}, {"outcome", good ? "accepted" : "failed"}});
     instruments_.count("muster_notifications_total", {{"receiver", to->receiver},
-                                                      {"outcome", good    ? "accepted"
-                                                                  : final ? "rejected"
-                                                                          : "failed"}});
+                                                      {"outcome", good          ? "accepted"
+                                                                  : is_rejected ? "rejected"
+                                                                                : "failed"}});
     if (!out.error.empty()) {
       say(Level::Warning,
           "receiver " + to->receiver +
-              (good ? " took a notification, but " : " did not take a notification: ") + out.error +
-              (final ? "; it is not sent again" : ""));
+              (good ? " took a notification, but " : " did not take a notification: ") + out.error);
     }
     asio::post(io_, [done, out = std::move(out)] { done(out); });
   };

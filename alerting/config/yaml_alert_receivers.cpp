@@ -102,6 +102,8 @@ class ReceiverReader {
   void read_common(const YamlNode& from, Integration& to) {
     values_.given(from, "send_resolved").read(to.send_resolved);
     const YamlNode timeout = values_.given(from, "timeout");
+    // A receiver may act on a request before it answers, so an early repeat would be a duplicate.
+    to.timeout = 1min;
     // 0 is Alertmanager's default.
     if (const std::string written = from.peek("timeout"); written != "0" && written != "0s") {
       read_between(timeout, to.timeout, 100ms, 5min);

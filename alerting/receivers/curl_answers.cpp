@@ -113,6 +113,8 @@ void use_retry_after_in_body(const HttpOutcome& outcome, const Integration& /*to
 }
 
 DeliveryOutcome delivery_outcome(const HttpOutcome& outcome, const Integration& to) {
+  // "See Other" says that the request was processed.
+  if (outcome.status == 303) return {200, {}, {}};
   DeliveryOutcome result{outcome.status, outcome.retry_after, problem_of(outcome, to),
                          outcome.unsent};
   if (const auto adjust = receiver_kind(to.channel).adjust_outcome) adjust(outcome, to, result);

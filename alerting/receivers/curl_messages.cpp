@@ -31,6 +31,7 @@ void add_settings(const Integration& to, HttpRequest& request) {
                                  "Basic " + base64(to.username + ":" + to.password.text));
   }
   request.timeout = to.timeout;
+  request.connect_timeout = std::chrono::seconds(10);
   request.follow_same_host_redirects = to.follow_redirects;
   use_transport(to.transport, request);
 }

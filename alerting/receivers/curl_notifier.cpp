@@ -63,7 +63,7 @@ DeliveryOutcome CurlNotifier::send_to_remaining(Mail mail, const Integration& ho
   DeliveryOutcome outcome = send_mail(mail, how, stopping_, deferred);
   if (succeeded(outcome.status)) rest.recipients = std::move(deferred);
   if (rest.recipients.empty()) return outcome;
-  const bool given_up = is_final(outcome.status) || mail.at - rest.since >= kDeferralMax;
+  const bool given_up = is_rejection(outcome.status) || mail.at - rest.since >= kDeferralMax;
   outcome.status = given_up ? 200 : 0;
   lock.lock();
   if (!given_up) deferred_.emplace(mail.id, std::move(rest));

@@ -83,7 +83,7 @@ Result<AccessToken> AccessTokens::token(const OAuth2& client, Duration timeout,
     request.timeout = std::min(timeout, kAttemptMax);
     request.goes_on = [&] { return !stop; };
     outcome = run(std::move(request));
-    if (!is_final(outcome.status)) break;
+    if (!is_rejection(outcome.status)) break;
   }
   const nlohmann::json answer = read_json(outcome.body);
   const auto found = answer.find("access_token");

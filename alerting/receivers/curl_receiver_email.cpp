@@ -17,8 +17,6 @@
 namespace muster::alerting {
 namespace {
 
-using namespace std::chrono_literals;
-
 constexpr std::size_t kMailBytesMax = std::size_t{1} << 20;
 
 constexpr std::array kEmailDefaultTexts{
@@ -120,7 +118,6 @@ void read_mail_server(const YamlNode& from, const std::string& prefix, AlertValu
 
 void set_email_defaults(const YamlNode& global, AlertValues& values, Integration& out) {
   out.send_resolved = false;
-  out.timeout = 30s;
   read_mail_server(global, "smtp_", values, out);
 }
 

@@ -3,7 +3,6 @@
 // Driver (YAML, templates; no IO).
 #include "alerting/receivers/curl_message_fields.h"
 #include "alerting/receivers/curl_receiver_kind.h"
-#include "alerting/receivers/priority.h"
 #include "alerting/receivers/wording.h"
 
 namespace muster::alerting {

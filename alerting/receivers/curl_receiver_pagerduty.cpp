@@ -9,7 +9,6 @@
 #include "alerting/receivers/curl_message_fields.h"
 #include "alerting/receivers/curl_receiver_kind.h"
 #include "alerting/receivers/openssl_digests.h"
-#include "alerting/receivers/priority.h"
 #include "alerting/receivers/wording.h"
 #include "base/json_text.h"
 

@@ -5,7 +5,6 @@
 #include <set>
 #include <tuple>
 
-#include "alerting/receivers/priority.h"
 #include "base/base64.h"
 #include "base/problem.h"
 #include "base/text.h"

@@ -130,7 +130,7 @@ bool CurlRequest::prepare() {
   set(CURLOPT_FRESH_CONNECT, 1L);
   set(CURLOPT_FORBID_REUSE, 1L);
   set(CURLOPT_TIMEOUT_MS, to_ms(request_.timeout));
-  set(CURLOPT_CONNECTTIMEOUT_MS, to_ms(request_.timeout));
+  set(CURLOPT_CONNECTTIMEOUT_MS, to_ms(std::min(request_.timeout, request_.connect_timeout)));
   set_tls();
   if (!request_.cache_lookups) set(CURLOPT_DNS_CACHE_TIMEOUT, 0L);
   if (request_.ip_version != 0)
@@ -451,7 +451,7 @@ bool CurlRequest::follow() {
   set(CURLOPT_URL, request_.url.c_str());
   if (choose_proxy_) set_proxy();
   set(CURLOPT_TIMEOUT_MS, to_ms(request_.timeout));
-  set(CURLOPT_CONNECTTIMEOUT_MS, to_ms(request_.timeout));
+  set(CURLOPT_CONNECTTIMEOUT_MS, to_ms(std::min(request_.timeout, request_.connect_timeout)));
   return true;
 }
 

@@ -31,6 +31,7 @@ struct HttpRequest {
   std::vector<std::pair<std::string, std::string>> headers;  // name, value
   std::string body;
   Duration timeout = std::chrono::seconds(10);  // for everything, redirects included; >= 1 ms
+  Duration connect_timeout = Duration::max();   // a part of that
   // Ten at most. A body follows only 307 and 308, and never from https to http.
   bool follow_same_host_redirects = false;
   // With that: also from shop.example to www.shop.example, under the rules of follow_all_redirects.

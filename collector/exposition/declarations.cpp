@@ -221,7 +221,7 @@ const std::vector<Declaration> kDeclarations{
     {Counter,
      "muster_notifications_total",
      {"receiver", "outcome"},
-     "Attempts at a notification: accepted, failed (it is tried again) or rejected (it is not)."},
+     "Attempts at a notification: accepted, failed (retried soon) or rejected (retried slowly)."},
     {Histogram,
      "muster_notification_seconds",
      {},

@@ -93,12 +93,12 @@ class Mail(AlertingCase):
         self.assertEqual([self.mail(count)[0].rcpt_tos for count in (1, 2)],
                          [["ops@example.org"], ["grey@example.org"]])
 
-    def test_a_mail_without_a_valid_recipient_is_not_sent_again(self):
+    def test_a_mail_without_a_valid_recipient_is_reported_and_sent_again(self):
         since = self.cluster.last_event()
         self.mail_to("gone@example.org", self.server(), require_tls=False)
         self.post({"alertname": "A"})
-        self.assertIn("it is not sent again", self.cluster.wait_event("notification-failed", since, text="550")["text"])
-        self.assertEqual(self.box.asked, 1)
+        self.cluster.wait_event("notification-failed", since, text="550")
+        self.wait(lambda: self.box.asked == 2, "the second attempt")
 
     def test_starttls_and_auth_work_with_receiver_and_global_settings(self):
         pem, key = certificate(self.files, "server")

@@ -189,25 +189,34 @@ class Receivers(AlertingCase):
         busy = json.dumps({"ok": False, "parameters": {"retry_after": 2}}).encode()
         self.receiver.answers.update({
             "/429": once(lambda asked: asked.answer(429, Retry_After=2)), "/500": once(lambda asked: asked.answer(500)),
-            "/302": lambda asked: asked.answer(302, Location="/elsewhere"), "/413": lambda asked: asked.answer(413),
+            "/302": lambda asked: asked.answer(302, Location="/elsewhere"),
+            "/413": once(lambda asked: asked.answer(413)),
+            "/303": lambda asked: asked.answer(303, Location="/elsewhere"),
             "/307": lambda asked: asked.answer(307, Location="/elsewhere"), "/mute": once(lambda _: over.wait(30)),
             "/drip": drip, "/bot1:T/sendMessage": once(lambda asked: asked.answer(429, busy))})
-        paths = ("/mute", "/drip", "/429", "/500", "/302", "/413", "/307", "/alerts")
+        paths = ("/mute", "/drip", "/429", "/500", "/302", "/303", "/413", "/307", "/alerts")
         self.apply(receivers=[{
             "name": "hook", "telegram_configs": [{"api_url": self.receiver.root, "bot_token": "1:T", "chat_id": 1}],
             "webhook_configs": [{"url": self.receiver.root + path, "timeout": "3s",
                                  "http_config": {"follow_redirects": path != "/307"}} for path in paths]}])
         rejected = self.metric('muster_notifications_total{outcome="rejected",receiver="hook"}')
         self.post({"alertname": "A"})
-        for path, wait in (("/429", 2), ("/bot1:T/sendMessage", 2), ("/500", 0.3), ("/mute", 3), ("/drip", 3)):
+        for path, wait in (("/429", 2), ("/bot1:T/sendMessage", 2), ("/500", 0.3), ("/mute", 3), ("/drip", 3),
+                           ("/413", 5), ("/302", 5)):
             first, second = self.came(path), self.came(path, 2)
             self.assertGreater(second.at - first.at, wait - 0.1, path)
             self.assertEqual(second.headers.get("Idempotency-Key"), first.headers.get("Idempotency-Key"))
         speed.below(self, self.came("/alerts").at - self.came("/mute").at, 2, "seconds behind the silent integration")
-        self.came("/302", 2)
-        self.assertEqual((len(self.receiver.at("/413")), self.receiver.at("/elsewhere")), (1, []))
+        self.assertEqual((len(self.receiver.at("/303")), self.receiver.at("/elsewhere")), (1, []))
         self.assertEqual(self.metric('muster_notifications_total{outcome="rejected",receiver="hook"}'), rejected + 1)
         self.assertGreater(self.metric("muster_notification_seconds_sum"), 6)
+
+    def test_a_receiver_that_needs_twelve_seconds_gets_the_notification_once(self):
+        self.receiver.answers["/slow"] = lambda asked: (harness.pause(12), asked.answer(200))
+        self.apply(receivers=[self.hook("slow", "/slow")])
+        self.post({"alertname": "A"})
+        self.wait(lambda: self.metric('muster_notifications_total{outcome="accepted",receiver="slow"}'), "its answer")
+        self.assertEqual(len(self.receiver.at("/slow")), 1)
 
     def test_https_is_verified_unless_verification_is_disabled(self):
         pem, key = certificate(self.files, "server")

@@ -140,7 +140,7 @@ class Services(AlertingCase):
             "token": "T2", "user": "U2", "html": "1", "message": "<b>a&amp;b</b>", "priority": "1", "ttl": "3600",
             **dict.fromkeys(("title", "url", "url_title", "device", "sound"), "v")})
         self.assertGreater(self.came("/down" + path, 2).at - self.came("/down" + path).at, 4.9)
-        self.assertEqual(len(self.receiver.at("/bad" + path)), 1)
+        self.assertGreater(self.came("/bad" + path, 2).at - self.came("/bad" + path).at, 4.9)
         self.assertNotIn("s3cret", self.journals())
         self.post(alert, ends=-1)
         self.assertEqual(self.form(path, 2)["priority"], "0")

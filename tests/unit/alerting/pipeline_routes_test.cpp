@@ -186,7 +186,60 @@ TEST_F(PipelineTest, RetryAfterPausesAllGroupsOfAnIntegration) {
   answer(next().id, 429, seconds(60));
   active({node_failed("n1"), node_failed("n2")});
   EXPECT_TRUE(quiet_for(seconds(59)));
-  EXPECT_NE(told(next(seconds(1))), told(next(seconds(1))));
+  const Deliver first = next(seconds(1));
+  EXPECT_TRUE(quiet_for(seconds(1))) << "one at a time";
+  answer(first.id, 200);
+  EXPECT_NE(told(first), told(next(seconds(1))));
+}
+
+struct Cameras : PipelineTest {
+  Cameras() {
+    config.route.group_by = {"node"};
+    begin_anew();
+    for (int i = 0; i < 30; ++i) add("c" + std::to_string(i), "warning");
+  }
+  void add(const std::string& name, const char* severity) {
+    alerts.push_back({{{"alertname", "Down"}, {"node", name}, {"severity", severity}}, {}, kWall});
+  }
+  std::vector<Alert> alerts;
+};
+
+TEST_F(Cameras, AReceiverThatTakesOneASecondGetsThemAllWithinAMinute) {
+  active(alerts);
+  Instant free_at{};
+  for (int accepted = 0; accepted < 30 && now < begin + minutes(1);) {
+    const Deliver deliver = next(seconds(10));
+    const bool takes = now >= free_at;
+    if (takes) free_at = now + seconds(1);
+    accepted += takes;
+    answer(deliver.id, takes ? 200 : 429);
+  }
+  EXPECT_LT(now, begin + minutes(1));
+  EXPECT_TRUE(quiet_for(hours(1)));
+}
+
+TEST_F(Cameras, TheMostSevereGoesFirst) {
+  config.receivers[0].integrations[0].channel = Channel::Telegram;  // a person is told later
+  config.route.waits_by_default = true;
+  begin_anew();
+  active(alerts);
+  for (int i = 0; i < options.deliveries_max; ++i) answer(next().id, 429, minutes(1));
+  add("db", "critical");
+  alerts.back().starts_at = wall();
+  active(alerts);
+  EXPECT_EQ(told(next(minutes(1))), Told{"+db"});
+}
+
+TEST_F(Cameras, AMessageThatAlwaysFailsHoldsUpNoOther) {
+  add("db", "critical");
+  active(alerts);
+  for (int accepted = 0; accepted < 30 && now < begin + minutes(1);) {
+    const Deliver deliver = next(seconds(1));
+    const bool is_bad = told(deliver) == Told{"+db"};
+    accepted += !is_bad;
+    answer(deliver.id, is_bad ? 0 : 200);
+  }
+  EXPECT_LE(now, begin + seconds(1));
 }
 
 struct Rerouted : PipelineTest {

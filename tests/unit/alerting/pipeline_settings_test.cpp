@@ -61,6 +61,7 @@ struct Corrected : PipelineTest {
 };
 
 TEST_F(Corrected, ARejectedNotificationIsResentOnceWithTheSameKey) {
+  for (int i = 0; i < 5; ++i) answer(next().id, 404);
   const Deliver refused = next();
   answer(refused.id, 404);
   config.route.repeat_interval = hours(3);
@@ -77,8 +78,6 @@ TEST_F(Corrected, ARejectedNotificationIsResentOnceWithTheSameKey) {
 TEST_F(Corrected, TheNextCoordinatorAlsoResendsARejectedNotification) {
   answer(next().id, 404);
   fail_over();
-  ASSERT_TRUE(quiet_for(minutes(1)));
-  correct();
   EXPECT_EQ(told(next(seconds(1))), Told{"+n1"});
 }
 

@@ -117,34 +117,43 @@ TEST_F(PipelineTest, RetryAfterIsHonouredUpToALimit) {
   EXPECT_EQ(now, failed + minutes(15));
 }
 
-TEST_F(PipelineTest, ARefusalThatWillNotChangeIsFinalUntilTheReminder) {
-  for (const int status : {400, 401, 404, 410, 422, 499, 301, 308}) {
-    EXPECT_TRUE(is_final(status)) << status;
-    active({node_failed("n1")});
-    answer(next().id, status);
-    EXPECT_EQ(replicated.size(), 1U) << "the next coordinator does not begin again";
-    EXPECT_TRUE(quiet_for(hours(4) - seconds(1))) << status;
-    const Deliver reminder = next(seconds(2));
-    EXPECT_EQ(told(reminder), Told{"+n1"});
-    answer(reminder.id, status);
-    active({});
-    EXPECT_EQ(told(next()), Told{"-n1"}) << "it may have taken it all the same";
-    begin_anew();
-    replicated.clear();
+TEST_F(PipelineTest, ARefusedNotificationIsOwedAndSoIsItsAllClear) {
+  for (const int status : {400, 401, 404, 410, 422, 499, 301, 302, 308}) {
+    SCOPED_TRACE(status);
+    for (const bool fires : {true, false}) {
+      active(fires ? std::vector{node_failed("n1")} : std::vector<Alert>());
+      Deliver deliver = next(seconds(6));
+      for (const int pause : {5, 10, 20, 40, 80, 160, 320, 320}) {
+        const Instant refused = now;
+        answer(deliver.id, status);
+        deliver = next();
+        EXPECT_EQ(now, refused + seconds(pause));
+        EXPECT_EQ(told(deliver), Told{fires ? "+n1" : "-n1"});
+      }
+      answer(deliver.id, 200);
+      EXPECT_TRUE(quiet_for(hours(3)));
+    }
+    EXPECT_EQ(pipeline->tracked(), 0U);
   }
 }
 
-TEST_F(PipelineTest, ARedirectForNowIsTriedAgainWithTheNextInterval) {
+TEST_F(PipelineTest, ARefusalHoldsUpNoChangeOfItsGroup) {
   active({node_failed("n1")});
-  const Deliver first = next();
-  const Instant sent_at = now;
-  answer(first.id, 302);
-  EXPECT_EQ(accepted_at("n1"), WallTime{});
-  const Deliver again = next();
-  EXPECT_EQ(now, sent_at + seconds(5));
-  answer(again.id, 302);
-  for (int i = 0; i < 30; ++i) answer(next(seconds(31)).id, 302);
-  EXPECT_TRUE(quiet_for(seconds(29)));  // it backs off here too
+  for (int i = 0; i < 8; ++i) answer(next().id, 404);
+  active({node_failed("n1"), node_failed("n2")});
+  const Deliver both = next(seconds(5));
+  EXPECT_EQ(told(both), (Told{"+n1", "+n2"}));
+  answer(both.id, 404);
+  active({node_failed("n1")});
+  EXPECT_EQ(told(next(seconds(5))), (Told{"+n1", "-n2"}));
+}
+
+TEST_F(PipelineTest, ARefusedReminderIsRepeatedSlowly) {
+  active({node_failed("n1")});
+  answer(next().id, 200);
+  for (int i = 0; i < 3; ++i) answer(next().id, 404);
+  EXPECT_TRUE(quiet_for(seconds(19)));
+  EXPECT_EQ(told(next(seconds(1))), Told{"+n1"});
 }
 
 TEST_F(PipelineTest, WhatMayPassIsTriedAgainSoon) {
@@ -257,9 +266,9 @@ TEST_F(PipelineTest, AResolutionThatNobodyTakesIsGivenUp) {
   answer(next().id, 200);
   active({});
   const Instant resolved = now;
-  while (pipeline->tracked() > 0 && now < resolved + hours(10)) answer(next(minutes(1)).id, 500);
-  EXPECT_GE(now, resolved + hours(4));
-  EXPECT_LT(now, resolved + hours(4) + minutes(1));
+  while (pipeline->tracked() > 0 && now < resolved + hours(30)) answer(next(minutes(1)).id, 500);
+  EXPECT_GE(now, resolved + hours(24));
+  EXPECT_LT(now, resolved + hours(24) + minutes(1));
   EXPECT_TRUE(replicated.empty());
 }
 

@@ -45,14 +45,6 @@ std::string go_quoted(std::string_view text) {
   return out;
 }
 
-std::string first_of(const std::vector<std::string>& items, std::size_t most, const char* between) {
-  std::string text;
-  for (std::size_t i = 0; i < std::min(items.size(), most); ++i)
-    text.append(i == 0 ? "" : between).append(items[i]);
-  if (items.size() <= most) return text;
-  return text.append(between).append("and " + std::to_string(items.size() - most) + " more");
-}
-
 Alert alert_of(const AlertRecord& record) {
   return {.labels = record.labels,
           .annotations = record.annotations,

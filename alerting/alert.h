@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/model/alert_record.h"
+#include "base/text.h"
 #include "base/time.h"
 
 namespace muster::alerting {
@@ -52,10 +53,6 @@ struct Alert {
 
 // {}:{alertname="NodeFailed"}: what Alertmanager calls a group of the route with this key.
 [[nodiscard]] std::string group_key(const Labels& group, std::string_view route = "{}");
-
-// "a; b; c; and 4 more".
-[[nodiscard]] std::string first_of(const std::vector<std::string>& items, std::size_t most,
-                                   const char* between = "; ");
 
 // As Go's %q does for what can be in a label; bytes above 0x7f stay as they are.
 [[nodiscard]] std::string go_quoted(std::string_view text);

@@ -151,7 +151,7 @@ struct Route {
   std::vector<std::size_t> receivers{};
   std::vector<std::string> group_by{"alertname"};
   bool group_by_all = false;
-  bool groups_by_default = true;  // group_by is not set, so pagers group by incident_of()
+  bool groups_by_default = true;  // group_by is not set, so messages follow incidents
   // How long to wait for more alerts of the group.
   Duration group_wait = std::chrono::milliseconds(500);
   bool waits_by_default = true;  // group_wait is not set, so people wait for kPersonWaits

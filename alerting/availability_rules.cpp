@@ -100,37 +100,6 @@ bool stops_without_quorum(const WorkloadSpec& spec) {
   return (spec.exclusive || releases) && !spec.job;
 }
 
-bool is_in_maintenance(const ClusterState& state, const CheckSpec& spec) {
-  const auto is_marked = [&](std::string_view service_id) {
-    return state.checks.contains(
-        registered_check_name(spec.registered->node, maintenance_check_id(service_id)));
-  };
-  return spec.registered && (is_marked("") || is_marked(spec.registered->service_id));
-}
-
-std::size_t nodes_in_maintenance(const ClusterState& state, WallTime now) {
-  return static_cast<std::size_t>(std::ranges::count_if(state.nodes, [&](const auto& entry) {
-    const NodeRecord& node = entry.second;
-    return node.maintenance != Maintenance::None || node.leaves() ||
-           (node.state == NodeState::Left && now < node.since + kLeftFor);
-  }));
-}
-
-// If a reboot leaves a workload without service for too long, WorkloadDown says so.
-bool is_short_by_plan(const ClusterState& state, const WorkloadRecord& record,
-                      std::size_t maintained) {
-  std::size_t ready = 0;
-  bool has_failed_node = false;
-  for (const Placement* one : placements_of(state, record.spec.name)) {
-    const auto node = state.nodes.find(one->node);
-    ready += !one->lost && one->status.phase == Phase::Ready;
-    has_failed_node |= node != state.nodes.end() && node->second.state == NodeState::Failed;
-  }
-  return ready + maintained >= record.replicas() &&
-         ((is_wanted(state, record) && !has_failed_node) ||
-          has_serving_instance(state, record.spec));
-}
-
 class AvailabilityRules::Evaluation {
  public:
   Evaluation(const ClusterState& state, WallTime now, const std::string& cluster,
@@ -139,8 +108,8 @@ class AvailabilityRules::Evaluation {
 
   void nodes(std::map<NodeName, WallTime>& failing_logs);
   void renewals();
-  void masters();
-  [[nodiscard]] bool is_unheard(const NodeName& master) const;
+  void masters(const std::map<NodeName, WallTime>& failing_logs);
+  [[nodiscard]] bool is_missing(const NodeName& master, WallTime since) const;
   void unreachable();
   void down(std::map<std::string, Trouble>& troubled, WallTime began);
   void blind(const std::set<InstanceId>& instances);
@@ -198,8 +167,8 @@ void AvailabilityRules::Evaluation::nodes(std::map<NodeName, WallTime>& failing_
           "node " + name + " is unhealthy",
           "it cannot write the masters' log: its disk is full or failing");
     }
-    if (node.state == NodeState::Left && node.maintenance == Maintenance::None &&
-        now_ >= node.since + kLeftFor) {
+    if (const SubjectHealth health = health_of(state_, node, now_);
+        health.cause == HealthCause::NodeLeft && !health.planned) {
       add(labels_of("NodeLeft", name), node.since + kLeftFor,
           "node " + name + " was shut down and has not come back",
           "its agent left the cluster in order",
@@ -237,19 +206,18 @@ void AvailabilityRules::Evaluation::renewals() {
   }
 }
 
-// Whether a voter that is alive counts as missing. A new coordinator has not heard any master yet,
-// so an alert that fires continues until its master answers.
-bool AvailabilityRules::Evaluation::is_unheard(const NodeName& master) const {
-  const auto unheard = context_.unheard_since.find(master);
-  if (unheard == context_.unheard_since.end()) return false;
+// Whether a voter that is alive, but has not counted for the quorum `since` then, is missing. A new
+// coordinator knows nothing of the time before it, so an alert that fires continues.
+bool AvailabilityRules::Evaluation::is_missing(const NodeName& master, WallTime since) const {
   // A master that returns is alive a moment before it is heard.
-  if (now_ >= std::max(unheard->second, state_.nodes.at(master).since) + kMasterMissingFor)
-    return true;
+  if (now_ >= std::max(since, state_.nodes.at(master).since) + kMasterMissingFor) return true;
   const auto known = state_.alerts.find(fingerprint(labels_of("MasterRedundancyLost", master)));
   return known != state_.alerts.end() && !known->second.over;
 }
 
-void AvailabilityRules::Evaluation::masters() {
+void AvailabilityRules::Evaluation::masters(const std::map<NodeName, WallTime>& failing_logs) {
+  std::map<NodeName, WallTime> useless_since = context_.unheard_since;
+  useless_since.insert(failing_logs.begin(), failing_logs.end());
   const std::size_t voters = context_.voters.size();
   std::vector<const NodeRecord*> missing;
   WallTime since{};
@@ -257,10 +225,12 @@ void AvailabilityRules::Evaluation::masters() {
     const auto node = state_.nodes.find(name);
     if (node == state_.nodes.end()) continue;
     const bool is_alive = node->second.state == NodeState::Alive;
-    if (is_alive && !is_unheard(name)) continue;
+    const auto useless = useless_since.find(name);
+    if (is_alive && (useless == useless_since.end() || !is_missing(name, useless->second)))
+      continue;
     missing.push_back(&node->second);
     if (is_alive) {
-      since = std::max(since, std::min(now_, context_.unheard_since.at(name) + kMasterMissingFor));
+      since = std::max(since, std::min(now_, useless->second + kMasterMissingFor));
       continue;
     }
     const bool has_left = node->second.state == NodeState::Left;  // it may only be rebooting
@@ -273,9 +243,10 @@ void AvailabilityRules::Evaluation::masters() {
         "master " + name + " is missing, and no other may be lost",
         std::to_string(voters - missing.size()) + " of " + std::to_string(voters) +
             " masters are left: one more loss ends the quorum",
-        node->state == NodeState::Alive
-            ? name + " runs, but does not answer the coordinator: see `muster masters`"
-            : "start " + name + ", or replace it");
+        node->state != NodeState::Alive ? "start " + name + ", or replace it"
+        : failing_logs.contains(name)
+            ? name + " cannot write its log: its disk is full or failing"
+            : name + " runs, but does not answer the coordinator: see `muster masters`");
   }
 }
 
@@ -447,8 +418,8 @@ void AvailabilityRules::evaluate(const ClusterState& state, WallTime now,
   follow(state, now);
   Evaluation evaluation(state, now, cluster, context, alerts);
   evaluation.renewals();
-  evaluation.masters();
   evaluation.nodes(failing_logs_);
+  evaluation.masters(failing_logs_);
   evaluation.unreachable();
   evaluation.blind(blind_);
   evaluation.reverted(reverted_);

@@ -14,6 +14,7 @@
 
 #include "alerting/alert.h"
 #include "alerting/outage_series.h"
+#include "base/health/health.h"
 #include "base/model/cluster_state.h"
 #include "base/serving/serving.h"
 #include "base/serving/unreachable.h"
@@ -35,14 +36,6 @@ struct AvailabilityContext {  // Facts that only the coordinator knows. The poin
 
 // Whether the workload stops serving without a coordinator, because its leases expire.
 [[nodiscard]] bool stops_without_quorum(const WorkloadSpec& spec);
-// Whether the check is registered and its service or node is in Consul's maintenance mode.
-[[nodiscard]] bool is_in_maintenance(const ClusterState& state, const CheckSpec& spec);
-
-// Counts the nodes that are cordoned, draining or leaving, or were shut down recently.
-[[nodiscard]] std::size_t nodes_in_maintenance(const ClusterState& state, WallTime now);
-// Whether `maintained` such nodes explain the instances that the workload lacks.
-[[nodiscard]] bool is_short_by_plan(const ClusterState& state, const WorkloadRecord& record,
-                                    std::size_t maintained);
 
 class AvailabilityRules {
  public:

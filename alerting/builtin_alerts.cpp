@@ -68,6 +68,13 @@ const BuiltinAlert* builtin_of(const Alert& alert) {
                                               : nullptr;
 }
 
+WallTime due_for_person(const Alert& alert) {
+  const BuiltinAlert* builtin = builtin_of(alert);
+  if (builtin == nullptr || builtin->person == BuiltinAlert::Person::Waits)
+    return alert.starts_at + kPersonWaits;
+  return builtin->person == BuiltinAlert::Person::Never ? WallTime::max() : WallTime{};
+}
+
 Labels builtin_labels(std::string_view name, const std::string& cluster,
                       const std::string& subject) {
   const BuiltinAlert* row = find_builtin(name);

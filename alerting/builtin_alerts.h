@@ -65,6 +65,9 @@ struct BuiltinAlert {
 [[nodiscard]] const BuiltinAlert* find_builtin(std::string_view name);
 [[nodiscard]] const BuiltinAlert* builtin_of(const Alert& alert);
 
+// When a person hears of the alert by default: 0 for at once, WallTime::max() for never.
+[[nodiscard]] WallTime due_for_person(const Alert& alert);
+
 // Returns the labels alertname, severity and cluster, and the subject's unless `subject` is empty.
 // Pre: the table has the alert, with a severity.
 [[nodiscard]] Labels builtin_labels(std::string_view name, const std::string& cluster,

@@ -3,9 +3,9 @@
 #include <map>
 
 #include "alerting/availability_rules.h"
-#include "alerting/check_dependencies.h"
 #include "alerting/outage_series.h"
 #include "alerting/rules.h"
+#include "base/health/check_dependencies.h"
 
 namespace muster::alerting {
 namespace {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "alerting/builtin_alerts.h"
 #include "base/overloaded.h"
 
 namespace muster::alerting {
@@ -81,7 +82,7 @@ void Dispatcher::continue_without_writes(WallTime wall, Instant now) {
     for (AlertRecord& alert : change.firing) {
       alert.source = change.source;
       fire(fingerprint(alert.labels), alert_of(alert));
-      if (forwarding_) forwarding_->put(fingerprint(alert.labels), alert);
+      forward(fingerprint(alert.labels), alert);
     }
     muting_stale_ = true;
     outbox_.add(std::move(change));
@@ -114,6 +115,10 @@ void Dispatcher::fire(const std::string& id, Alert alert) {
   pipeline_.put(id, std::move(alert));
 }
 
+void Dispatcher::forward(const std::string& id, const AlertRecord& alert) {
+  if (forwarding_) forwarding_->put(id, alert, !alert.over && is_muted(id, alert_of(alert)));
+}
+
 void Dispatcher::resolve(const std::string& id, const Labels& labels, WallTime at, Instant now) {
   pipeline_.end(id, at, now);
   silences_.erase(id);
@@ -132,13 +137,13 @@ void Dispatcher::follow(const ClusterState& state, WallTime wall, Instant now) {
     }
     const auto& [id, alert] = *is;
     if (alert.source == AlertSource::Outside) expires_ = std::min(expires_, alert.ends_at);
-    if (forwarding_) forwarding_->put(id, alert);
     const bool restarted = fired && was->second.starts_at != alert.starts_at;
     if (restarted) pipeline_.end(id, alert.starts_at, now);
     // Only the notification records or the expiry time have changed.
-    if (fired && !restarted && same_alert(was->second, alert)) return;
+    if (fired && !restarted && same_alert(was->second, alert)) return forward(id, alert);
     muting_stale_ = muting_stale_ || (!fired && muting_.may_inhibit(alert.labels));
     fire(id, alert_of(alert));
+    forward(id, alert);
   });
   followed_ = state.alerts;
   // The pipeline may know an alert before the state does. Such an alert can be added to the state
@@ -177,7 +182,12 @@ void Dispatcher::await_nodes(const ClusterState& state, Instant now) {
 }
 
 void Dispatcher::apply_muting() {
-  pipeline_.mute([&](const std::string& id, const Alert& alert) { return is_muted(id, alert); });
+  const auto muted = [&](const std::string& id, const Alert& alert) {
+    // An event that was planned stays so after the maintenance.
+    return (alert.muted && due_for_person(alert) == WallTime::max()) || is_muted(id, alert);
+  };
+  pipeline_.mute(muted);
+  if (forwarding_) forwarding_->mute(muted);
   // The author of a silence may have closed the alert's incident, and expects a new notification.
   for (const std::string& id : silences_.take_released()) pipeline_.remind_of(id);
   matches_due_ = kNever;
@@ -268,7 +278,7 @@ void Dispatcher::step(const ClusterState& state, WallTime wall, Instant now) {
     } else {
       forwarding_.emplace(options_, now);
       for (const auto& [id, alert] : followed_) {
-        forwarding_->put(id, alert);
+        forward(id, alert);
         if (alert.over) forwarding_->end(id, alert.ends_at, now);
       }
     }

@@ -63,6 +63,7 @@ class Dispatcher {
   void restore(WallTime wall, Instant now);  // loads, once, what earlier coordinators have sent
   void follow(const ClusterState& state, WallTime wall, Instant now);
   void fire(const std::string& id, Alert alert);
+  void forward(const std::string& id, const AlertRecord& alert);
   void resolve(const std::string& id, const Labels& labels, WallTime at, Instant now);
   void expire(WallTime wall);
   void await_nodes(const ClusterState& state, Instant now);

@@ -27,15 +27,33 @@ void Forwarding::changed(const std::string& id) {
   for (Target& target : targets_) target.unsent.insert(id);
 }
 
-void Forwarding::put(const std::string& id, const AlertRecord& alert) {
+void Forwarding::put(const std::string& id, const AlertRecord& alert, bool is_muted) {
   const auto [at, fresh] = alerts_.try_emplace(id);
   Entry& entry = at->second;
   // Resend a renewed alert, or the Alertmanager would resolve it at the old end time. Only a later
   // end time counts, so that an alert that is echoed back does not loop forever.
   const bool renewed = alert.ends_at > entry.ends_at;
-  if (fresh || renewed || entry.forget_at != kNever || entry.alert.annotations != alert.annotations)
+  if (fresh || renewed || entry.forget_at != kNever ||
+      entry.alert.annotations != alert.annotations || entry.alert.muted != is_muted)
     changed(id);
-  entry = {alert_of(alert), alert.ends_at};
+  // What a receiver has got, an earlier coordinator has also forwarded.
+  const bool was_sent =
+      (entry.was_sent && entry.forget_at == kNever) || !alert.notifications.empty();
+  entry = {alert_of(alert), alert.ends_at, kNever, was_sent};
+  entry.alert.muted = is_muted;
+  if (alert.source == AlertSource::Outside) return;
+  const std::string incident(alert.annotations.contains(kIncident)
+                                 ? alert.annotations.at(kIncident)
+                                 : text_in(alert.labels, "alertname"));
+  entry.alert.labels.set(kIncident, incident);
+}
+
+void Forwarding::mute(const std::function<bool(const std::string&, const Alert&)>& is_muted) {
+  for (auto& [id, entry] : alerts_) {
+    if (entry.forget_at != kNever || is_muted(id, entry.alert) == entry.alert.muted) continue;
+    entry.alert.muted = !entry.alert.muted;
+    if (!entry.was_sent) changed(id);
+  }
 }
 
 void Forwarding::end(const std::string& id, WallTime at, Instant now) {
@@ -72,8 +90,11 @@ std::vector<Deliver> Forwarding::tick(WallTime wall, Instant now) {
     Notification notification;
     while (!target.unsent.empty() && target.sent.size() < kAtOnce) {
       const auto found = alerts_.find(target.unsent.extract(target.unsent.begin()).value());
-      if (found == alerts_.end()) continue;
-      const Entry& entry = found->second;
+      // An Alertmanager would resolve an alert that it has if it were no longer sent.
+      if (found == alerts_.end() || (found->second.alert.muted && !found->second.was_sent))
+        continue;
+      Entry& entry = found->second;
+      entry.was_sent = true;
       // Never extend the end time that the alert came with: the Alertmanager may be this cluster
       // itself.
       const WallTime ends_at = entry.ends_at != WallTime{} ? entry.ends_at : wall + kEndsAhead;

@@ -3,10 +3,12 @@
 // A core; owned by the coordinator. It works like Prometheus (rules/alerting.go). An alert is sent
 // when it fires or changes, and again every minute. Its end time is set four minutes ahead, so it
 // resolves automatically if it is no longer sent. A resolved alert is sent with its real end time
-// for 15 minutes. Muting and grouping are left to the Alertmanagers.
+// for 15 minutes. A muted alert is not sent, unless it was before. Grouping is left to the
+// Alertmanagers, for which an alert's incident becomes a label.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -24,8 +26,10 @@ class Forwarding {
   // ones.
   void configure(DeliveryOptions options);
 
-  void put(const std::string& id, const AlertRecord& alert);  // the alert is firing
+  void put(const std::string& id, const AlertRecord& alert, bool is_muted = false);  // it fires
   void end(const std::string& id, WallTime at, Instant now);
+  // Mutes the firing alerts for which the function returns true, and no others.
+  void mute(const std::function<bool(const std::string& id, const Alert&)>& is_muted);
   void on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, Instant now);
 
   [[nodiscard]] std::vector<Deliver> tick(WallTime wall, Instant now);
@@ -36,6 +40,7 @@ class Forwarding {
     Alert alert;
     WallTime ends_at{};          // zero if the alert has no end time
     Instant forget_at = kNever;  // kNever while the alert is firing
+    bool was_sent = false;
   };
   struct Target {
     std::set<std::string> unsent{};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "alerting/outage_series.h"
 #include "alerting/rules.h"
 
 namespace muster::alerting {
@@ -14,6 +15,13 @@ std::string values_of(const std::vector<std::string>& names, const Alert& alert)
     values += '\xff';
   }
   return values;
+}
+
+// A reboot belongs to the node's outage before it, if that was long enough to reach a person.
+bool is_reboot_after_page(const Alert& alert, const NodeRecord& node) {
+  return text_in(alert.labels, "alertname") == "NodeRebooted" && !node.setbacks.empty() &&
+         node.since - node.setbacks.back().at >= kPersonWaits &&
+         std::chrono::abs(alert.starts_at - node.since) <= kRecursWithin;
 }
 
 }  // namespace
@@ -66,6 +74,8 @@ Muted Muting::apart_from_silences(const Alert& alert) const {
       const bool failed = node->second.state == NodeState::Failed;
       muted.inhibited_by.push_back(
           failed ? fingerprint(node_failed_labels(cluster, node->second.info)) : "node-left");
+    } else if (node != state_.nodes.end() && is_reboot_after_page(alert, node->second)) {
+      muted.inhibited_by.emplace_back("node-failed");
     }
   }
   for (std::size_t i = 0; i < sources_.size(); ++i) {

@@ -20,7 +20,7 @@ namespace muster::alerting {
 
 struct Muted {
   std::vector<std::string> silenced_by;   // ids of silences, then "maintenance" or "brake"
-  std::vector<std::string> inhibited_by;  // fingerprints, or "node-left"
+  std::vector<std::string> inhibited_by;  // fingerprints, "node-left" or "node-failed"
   [[nodiscard]] bool any() const { return !silenced_by.empty() || !inhibited_by.empty(); }
 };
 

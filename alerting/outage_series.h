@@ -6,11 +6,11 @@
 
 #include <chrono>
 
+#include "base/health/health.h"
 #include "base/model/cluster_state.h"
 
 namespace muster::alerting {
 
-inline constexpr std::chrono::seconds kDownFor{30};  // until WorkloadDown fires
 // Trouble that returns within this time belongs to the same series, and to the same incident.
 inline constexpr std::chrono::minutes kRecursWithin{2};
 

@@ -1,6 +1,7 @@
 #include "alerting/pipeline.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "alerting/builtin_alerts.h"
 #include "base/key_head.h"
@@ -12,6 +13,10 @@ constexpr Duration kBetweenFailingChecks = std::chrono::seconds(1);
 
 bool names_another_alert(const Labels& labels) {
   return labels.contains("alertname") && labels.at("alertname") != "CheckFailed";
+}
+
+bool is_named(const Alert& alert, std::string_view name) {
+  return text_in(alert.labels, "alertname") == name;
 }
 
 }  // namespace
@@ -269,17 +274,13 @@ void Pipeline::release(Flow& flow) {
 WallTime Pipeline::worth_telling_from(const Flow& flow, const Alert& alert) const {
   if (flow.path.to->channel == Channel::Webhook) return {};
   const Route& route = *flow.path.route;
-  const BuiltinAlert* builtin = builtin_of(alert);
-  const BuiltinAlert::Person person =
-      builtin != nullptr ? builtin->person : BuiltinAlert::Person::Waits;
-  if (person == BuiltinAlert::Person::Never)
-    return route.key.find(builtin->name) != std::string::npos ? WallTime{} : WallTime::max();
+  const WallTime due = due_for_person(alert);
+  if (due == WallTime::max())
+    return route.key.contains(text_in(alert.labels, "alertname")) ? WallTime{} : due;
   // An open incident must not close while one of its alerts is waiting.
   const bool is_open = flow.path.to->is_pager && flow.accepted_at != WallTime{};
   const bool has_wrong_clock = alert.starts_at > wall_ + kPersonWaits;
-  const bool waits = route.waits_by_default && person == BuiltinAlert::Person::Waits && !is_open &&
-                     !has_wrong_clock;
-  return waits ? alert.starts_at + kPersonWaits : WallTime{};
+  return route.waits_by_default && !is_open && !has_wrong_clock ? due : WallTime{};
 }
 
 WallTime Pipeline::notifiable_from(const Flow& flow, const Tracked& tracked,
@@ -295,7 +296,11 @@ WallTime Pipeline::notifiable_from(const Flow& flow, const Tracked& tracked,
     const DeliveryPath& path = flows_.at(other.flow).path;
     if (path.route != flow.path.route || path.after != Duration{0} || other.retired) continue;
     anybody = true;
-    if (other.since != WallTime{}) first = std::min(first, other.since);
+    if (other.since != WallTime{}) {
+      first = std::min(first, other.since);
+    } else if (omits_updates(flows_.at(other.flow))) {
+      first = std::min(first, alert.starts_at + kPersonWaits);
+    }
   }
   if (!anybody) first = alert.starts_at;
   if (first == WallTime::max()) return first;
@@ -309,18 +314,58 @@ bool Pipeline::needs_notification(const Flow& flow, const Tracked& tracked,
   return !state.accepted && notifiable_from(flow, tracked, state) <= wall_;
 }
 
-bool Pipeline::has_newly_failing_check(const Flow& flow) const {
+bool Pipeline::Known::covers(const Tracked& tracked) const {
+  const Alert& alert = tracked.alert;
+  if (!worst) return false;
+  if (!tracked.firing)
+    return goes_on && !(is_named(alert, "WorkloadDown") && has_dead_node && !has_outage);
+  return priority_of(alert) <= *worst && !is_named(alert, "WorkloadDown") &&
+         !is_named(alert, "NodeFailed");
+}
+
+// A pager itself rings once for an incident. It needs every update, and so does a webhook.
+bool Pipeline::omits_updates(const Flow& flow) {
+  const DeliveryPath& path = flow.path;
+  return flow.accepted_at != WallTime{} && !path.to->is_pager &&
+         path.to->channel != Channel::Webhook && path.route->groups_by_default &&
+         path.group.contains(kIncident);
+}
+
+Pipeline::Known Pipeline::known_in(const Flow& flow) const {
+  Known known;
+  if (!omits_updates(flow)) return known;
+  for (const auto& [head, tracked] : flow.members) {
+    const NotificationState& state = *tracked->state_in(flow.path.flow);
+    const Alert& alert = tracked->alert;
+    if (state.accepted) known.worst = std::max(known.worst, std::optional(priority_of(alert)));
+    if (!tracked->firing || alert.muted || state.retired ||
+        worth_telling_from(flow, alert) == WallTime::max())
+      continue;
+    known.goes_on = true;
+    known.has_dead_node |= is_named(alert, "NodeFailed");
+    known.has_outage |= is_named(alert, "WorkloadDown");
+  }
+  return known;
+}
+
+// Unless the route sets an interval, a webhook does not wait for it to hear of a new alert in an
+// incident, and a check that begins to fail waits only briefly.
+Duration Pipeline::shortens_interval(const Flow& flow) const {
   const Route& route = *flow.path.route;
   if (!route.hurries_checks || route.group_interval <= kBetweenFailingChecks ||
-      flow.failures != 0 || flow.not_before == Instant::min()) {
-    return false;
-  }
-  if (names_another_alert(flow.path.group)) return false;
-  return std::ranges::any_of(flow.members, [&](const Member& member) {
+      flow.failures != 0 || flow.not_before == Instant::min() ||
+      names_another_alert(flow.path.group))
+    return {};
+  const bool is_urgent =
+      flow.path.to->channel == Channel::Webhook && flow.path.group.contains(kIncident);
+  const bool has_news = std::ranges::any_of(flow.members, [&](const Member& member) {
     Tracked& tracked = *member.tracked;
+    const Labels& labels = tracked.alert.labels;
     return tracked.firing && needs_notification(flow, tracked, *tracked.state_in(flow.path.flow)) &&
-           !names_another_alert(tracked.alert.labels) && tracked.alert.labels.contains("check");
+           (is_urgent || (!names_another_alert(labels) && labels.contains("check")));
   });
+  if (!has_news) return {};
+  return route.group_interval - (is_urgent ? Duration{0} : kBetweenFailingChecks);
 }
 
 Instant Pipeline::due_of(Flow& flow, Instant now) const {
@@ -333,8 +378,14 @@ Instant Pipeline::due_of(Flow& flow, Instant now) const {
   bool is_repeat = true;  // of a message that was refused, or a reminder
   WallTime escalates = WallTime::max();
   WallTime reminds = WallTime::max();
+  const Known known = known_in(flow);
   for (const auto& [head, tracked] : flow.members) {
     const NotificationState& state = *tracked->state_in(flow.path.flow);
+    if (!state.announced && known.covers(*tracked)) {
+      if (!tracked->alert.muted && !state.retired)
+        reminds = std::min(reminds, tracked->alert.acknowledged_until);
+      continue;
+    }
     if (needs_notification(flow, *tracked, state)) {
       news = true;
       is_repeat = state.refused_as == tracked->firing;
@@ -352,8 +403,7 @@ Instant Pipeline::due_of(Flow& flow, Instant now) const {
   const Duration wait = flow.path.after == Duration{0} ? route.group_wait : Duration{0};
   const Instant wanted =
       flow.news_at ? *flow.news_at + wait : std::max(flow.reminder_at, instant_of(reminds));
-  const bool check_fails = !is_repeat && has_newly_failing_check(flow);
-  const Duration sooner = check_fails ? route.group_interval - kBetweenFailingChecks : Duration{0};
+  const Duration sooner = is_repeat ? Duration{0} : shortens_interval(flow);
   const Instant due =
       std::max({wanted, flow.not_before - sooner, is_repeat ? flow.repeat_at : Instant::min()});
   if (due > now) return !is_repeat ? due : std::min(due, instant_of(escalates));

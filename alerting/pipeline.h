@@ -130,10 +130,11 @@ class Pipeline {
     std::optional<Sending> sending{};
     Instant due = kNever;   // of the next look at it; while it is not kNever, it is in its Lane
     bool has_ends = false;  // release() may find something
+    bool is_unanswered = false;          // its last message, which may be the cause
     Priority priority = Priority::Info;  // while it is in Lane::ready
   };
-  struct Lane {                                            // of an integration
-    using Turn = std::tuple<int, Instant, std::uint64_t>;  // the most severe comes first
+  struct Lane {                                                  // of an integration
+    using Turn = std::tuple<bool, int, Instant, std::uint64_t>;  // see turn_of()
     std::set<std::pair<Instant, std::uint64_t>> queue;
     std::set<Turn> ready;  // flows that are due, and wait for the receiver
     int sending = 0;
@@ -165,7 +166,18 @@ class Pipeline {
                                          const NotificationState& state) const;
   [[nodiscard]] bool needs_notification(const Flow& flow, const Tracked& tracked,
                                         const NotificationState& state) const;
-  [[nodiscard]] bool has_newly_failing_check(const Flow& flow) const;  // that is not kept waiting
+  // What a person knows of an incident. These are worth another message: a higher severity, each
+  // node and workload that goes down, the return of all workloads without their node, and the end.
+  struct Known {
+    std::optional<Priority> worst{};  // that was accepted; nothing if every change is sent
+    bool goes_on = false;
+    bool has_dead_node = false;
+    bool has_outage = false;
+    [[nodiscard]] bool covers(const Tracked& tracked) const;
+  };
+  [[nodiscard]] static bool omits_updates(const Flow& flow);
+  [[nodiscard]] Known known_in(const Flow& flow) const;
+  [[nodiscard]] Duration shortens_interval(const Flow& flow) const;
   [[nodiscard]] Instant due_of(Flow& flow, Instant now) const;
   void conclude(Instant now);
 

@@ -122,7 +122,7 @@ void Pipeline::send(Flow& flow, Instant now) {
       Tracked& tracked = *member.tracked;
       if (tracked.firing != firing) continue;
       NotificationState& state = *tracked.state_in(flow.path.flow);
-      first = first && !state.accepted;
+      first = first && !state.accepted && (firing || !state.perhaps);
       const bool is_update = state.announced && needs_notification(flow, tracked, state);
       if (!is_update && (!firing || !state.accepted || tracked.alert.muted)) continue;
       if (!firing && !flow.path.to->send_resolved) continue;
@@ -183,6 +183,7 @@ void Pipeline::end_delivery(Flow& flow, const DeliveryOutcome& outcome, Instant 
   }
   Lane& lane = lanes_[flow.path.to->name];
   adjust_pace(lane, outcome, now);
+  flow.is_unanswered = outcome.status == 0 && !outcome.is_unsent;
   if (succeeded(outcome.status)) return on_notified(flow, std::move(finished), now);
   const bool refused = !worth_a_retry(outcome.status);
   if ((refused ? flow.refusals == 0 : flow.failures + 1 == kFailuresPerEvent) &&
@@ -219,6 +220,9 @@ void Pipeline::on_notified(Flow& flow, Sending finished, Instant now) {
                 state->retired};
     }
   }
+  if (omits_updates(flow) && !flow.path.route->escalate.empty()) {
+    for (const Member& member : flow.members) touch(*member.tracked);
+  }
   note(flow, NotificationStep::Accepted, std::move(finished.firing));
   note(flow, NotificationStep::Finished, std::move(finished.resolved));
 }
@@ -253,8 +257,9 @@ void Pipeline::drop_old_ends(const Flow& flow, const Sending& finished, Instant 
   }
 }
 
+// The most severe comes first, but not before others if it makes the receiver hang.
 Pipeline::Lane::Turn Pipeline::turn_of(const Flow& flow) {
-  return {-std::to_underlying(flow.priority), flow.due, flow.path.flow};
+  return {flow.is_unanswered, -std::to_underlying(flow.priority), flow.due, flow.path.flow};
 }
 
 void Pipeline::schedule(Flow& flow, Instant due) {
@@ -290,7 +295,7 @@ void Pipeline::take_turns(Lane& lane, Instant now) {
     lane.ready.insert(turn_of(flow));
   }
   while (next_turn(lane) <= now) {
-    Flow& flow = flows_.at(std::get<2>(*lane.ready.begin()));
+    Flow& flow = flows_.at(std::get<3>(*lane.ready.begin()));
     if (is_due(flow)) begin_sending(flow, now);
   }
 }

@@ -34,7 +34,7 @@ void QuorumAlertSender::set(std::optional<Alert> alert, const ClusterState& stat
   alert->muted = Muting(state, options_.config, options_.whole_match, wall).of(*alert).any();
   pipeline_.put(firing_, *alert);
   if (!forwarding_ && !options_.config->alertmanagers.empty()) forwarding_.emplace(options_, now);
-  if (forwarding_) forwarding_->put(firing_, record_of(*alert));
+  if (forwarding_) forwarding_->put(firing_, record_of(*alert), alert->muted);
 }
 
 void QuorumAlertSender::hold() {

@@ -28,8 +28,16 @@ Labels group_by_labels(const Route& route, const Labels& labels) {
   return route.group_by_all ? labels : group_labels(labels, route.group_by);
 }
 
+// Except on a pager, checks that fail by themselves share a message, as do the alerts of one rule.
+bool follows_incident(const Integration& to, const Alert& alert) {
+  const std::string_view incident = text_in(alert.annotations, kIncident);
+  return to.is_pager || (alert.source == AlertSource::Cluster && !incident.empty() &&
+                         !incident.starts_with("check "));
+}
+
 Labels group_towards(const Route& route, const Integration& to, const Alert& alert) {
-  const std::string incident = route.groups_by_default && to.is_pager ? incident_of(alert) : "";
+  const std::string incident =
+      route.groups_by_default && follows_incident(to, alert) ? incident_of(alert) : "";
   return incident.empty() ? group_of(route, alert) : Labels{{kIncident, incident}};
 }
 

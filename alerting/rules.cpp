@@ -18,14 +18,6 @@ namespace {
 
 std::string joined(const std::vector<std::string>& lines) { return first_of(lines, kListedMax); }
 
-// BrakeEngaged stands for it: it had failed when the brake engaged, or has since.
-bool behind_brake(const ClusterState& state, const NodeName& name, const NodeRecord& node) {
-  if (!state.brake || node.state != NodeState::Failed) return false;
-  const std::vector<NodeName>& nodes = state.brake->nodes;
-  return node.since >= state.brake->since ||
-         std::find(nodes.begin(), nodes.end(), name) != nodes.end();
-}
-
 // The workloads of a node's lost instances, by instance; each once.
 std::vector<std::string> lost_workloads(const ClusterState& state, const NodeName& node) {
   std::vector<std::string> names;
@@ -132,7 +124,7 @@ void Evaluation::brake_engaged() {
   if (!state_.brake) return;
   std::vector<std::string> failed;
   for (const auto& [name, node] : state_.nodes) {
-    if (behind_brake(state_, name, node)) failed.push_back(name);
+    if (is_behind_brake(state_, node)) failed.push_back(name);
   }
   add("BrakeEngaged", state_.brake->since,
       std::to_string(failed.size()) + " of " + std::to_string(state_.nodes.size()) +
@@ -296,7 +288,7 @@ void Evaluation::node_failed() {
     if (node.state != NodeState::Failed) continue;
     Labels labels = node_failed_labels(options_.cluster, node.info);
     // One that was told stays, muted: its end would say that the node is back.
-    if (behind_brake(state_, name, node) && !was_told(state_, labels)) continue;
+    if (is_behind_brake(state_, node) && !was_told(state_, labels)) continue;
     const std::vector<std::string> lost = lost_workloads(state_, name);
     add("NodeFailed", node.since, "node " + name + " failed",
         "no member of the cluster reaches " + name + " since " + "it was declared failed; " +
@@ -433,7 +425,7 @@ std::string_view muted_by(const ClusterState& state, const Labels& labels) {
       state.nodes.find(text_in(labels, name == "CoordinatorChanged" ? "from" : "node"));
   if (node == state.nodes.end()) return {};
   if (node->second.maintenance != Maintenance::None) return "maintenance";
-  return name == "NodeFailed" && behind_brake(state, node->first, node->second) ? "brake" : "";
+  return name == "NodeFailed" && is_behind_brake(state, node->second) ? "brake" : "";
 }
 
 Labels node_failed_labels(const std::string& cluster, const NodeInfo& node) {

@@ -12,6 +12,7 @@
 #include "alerting/alert.h"
 #include "alerting/builtin_alerts.h"
 #include "alerting/rule_candidates.h"
+#include "base/health/health.h"
 #include "base/model/brakes.h"
 #include "base/model/cluster_state.h"
 
@@ -22,12 +23,12 @@ namespace muster::alerting {
 inline constexpr std::size_t kAlertsOfRuleMax = 1000;
 
 struct RuleOptions {
-  std::string cluster;             // label "cluster" of every alert
-  std::uint32_t restarts_min = 3;  // of one copy, before its crash loop is an alert
+  std::string cluster;                            // label "cluster" of every alert
+  std::uint32_t restarts_min = kLoopRestartsMin;  // of one copy, before its crash loop is an alert
   Duration unready_for = std::chrono::seconds(60);  // of one copy, before it is an alert
   // A copy that crash-looped counts as well again after so long in Phase::Ready, so that a loop
   // with a short good moment in it is one alert and not many.
-  Duration settled_after = std::chrono::seconds(60);
+  Duration settled_after = kLoopSettledAfter;
   Duration coordinator_changed_for = std::chrono::seconds(60);  // then that alert resolves
   Brakes brakes{};
   Duration inactive_for = std::chrono::seconds(15);  // no copy is active, before it is an alert

@@ -332,30 +332,36 @@ ApiResponse event_list(const ViewRead& read) {
   return indexed(ok_json(body), *master.state);
 }
 
-// https://prometheus.io/docs/prometheus/latest/http_sd/: on an error Prometheus keeps the targets
-// that it has, so an agent that cannot know says that it does not. A failed node stays a target, so
-// that whoever watches it sees that it does not answer. One that left is none.
+// https://prometheus.io/docs/prometheus/latest/http_sd/. A failed node stays a target, so that
+// whoever watches it sees that it does not answer. One that left is none. A worker without a
+// coordinator lists the members of gossip.
 ApiResponse scrape_targets(const ViewRead& read) {
   if (read.query.has("service")) return service_targets(read);
   const View& view = read.view;
-  if (!view.master->has_leader) {
-    return problem(503, "no quorum",
-                   "a majority of the masters must be up for a list of all nodes");
-  }
   json groups = json::array();
-  for (const auto& [name, record] : view.master->state->nodes) {
-    if (record.state == NodeState::Left) continue;
-    const auto member = view.members->find(name);
-    const bool suspect = record.state == NodeState::Alive && member != view.members->end() &&
-                         member->second.state == MemberState::Suspect;
-    groups.push_back(
-        {{"targets", {address_text(record.info.http)}},
-         {"labels",
-          {{"__meta_muster_cluster", view.cluster},
-           {"__meta_muster_node", name},
-           {"__meta_muster_zone", record.info.zone},
-           {"__meta_muster_state", suspect ? to_text(MemberState::Suspect) : to_text(record.state)},
-           {"__meta_muster_role", record.info.master ? "master" : "worker"}}}});
+  const auto add = [&](const NodeName& name, const auto& node, std::string_view state) {
+    groups.push_back({{"targets", {address_text(node.http)}},
+                      {"labels",
+                       {{"__meta_muster_cluster", view.cluster},
+                        {"__meta_muster_node", name},
+                        {"__meta_muster_zone", node.zone},
+                        {"__meta_muster_state", state},
+                        {"__meta_muster_role", node.master ? "master" : "worker"}}}});
+  };
+  if (view.master) {
+    for (const auto& [name, record] : view.master->state->nodes) {
+      const auto member = view.members->find(name);
+      const bool suspect = record.state == NodeState::Alive && member != view.members->end() &&
+                           member->second.state == MemberState::Suspect;
+      if (record.state != NodeState::Left)
+        add(name, record.info, suspect ? to_text(MemberState::Suspect) : to_text(record.state));
+    }
+  } else if (std::ranges::any_of(*view.members,
+                                 [](const auto& one) { return one.second.meta.master; })) {
+    // Workers that were restarted without the masters know only each other.
+    for (const auto& [name, member] : *view.members) {
+      if (member.state != MemberState::Left) add(name, member.meta, to_text(member.state));
+    }
   }
   // This agent is one itself, so an empty list is never true: the cluster has only just begun.
   if (groups.empty()) {

@@ -133,6 +133,14 @@ json check_details(const CheckRecord& record, const ViewRead& read) {
   out["ping_due"] =
       is_pinged(record.spec) ? time_json(health::ping_deadline(record, master.zones)) : json();
   out["days"] = days_json(history_of(record, read.view.now), read.view.now);
+  json& outages = out["outages"] = json::array();
+  for (const TimeSpan& one : outages_of(record, read.view.now)) {
+    const bool is_open = one.until == WallTime::max();
+    const char* ended = is_within(record.planned, one.from) ? "planned downtime" : "it failed";
+    outages.push_back(
+        outage_json({one.from, is_open ? WallTime{} : one.until, is_open ? record.reason : ended},
+                    read.view.now));
+  }
   out["stale"] = !master.has_leader;
   out["index"] = master.state->index;
   return out;

@@ -1,10 +1,12 @@
 #include "api/problems.h"
 
 #include <algorithm>
+#include <map>
 
 #include <nlohmann/json.hpp>
 
 #include "alerting/problems/problem.h"
+#include "alerting/rules.h"
 #include "api/json.h"
 #include "base/model/instance_index.h"
 
@@ -195,6 +197,18 @@ json problem_json(ClusterProblem problem) {
           {"alerts_total", alerts}};
 }
 
+// A worker has no alerts. The absence of a master that was stopped in order is planned.
+std::vector<PagingProblem> paging_on_worker(const View& view) {
+  const bool is_planned = std::ranges::any_of(*view.members, [&](const auto& one) {
+    return one.second.meta.master && one.second.state == gossip::MemberState::Left &&
+           view.now - view.clock.wall_at(one.second.since) < kLeftFor;
+  });
+  if (!is_isolated(view) || is_planned) return {};
+  const Situation::Isolation isolation = isolation_of(view, voters_of(view));
+  if (view.now - isolation.since < alerting::kLeaderlessFor) return {};
+  return {{isolation.is_quorum_lost ? "quorum-lost" : "quorum-unreachable", "cluster", "critical"}};
+}
+
 bool concerns(const ClusterProblem& problem, std::string_view subject) {
   const auto is_subject = [&](const alerting::ProblemSubject& one) {
     return std::string(one.kind).append("/").append(one.name) == subject;
@@ -229,6 +243,38 @@ json problems_json(const View& view, const std::vector<ShownAlert>& alerts,
           {"total", total},
           {"node", view.self.name},
           {"stale", !view.master || !view.master->has_leader}};
+}
+
+std::vector<PagingProblem> paging_problems(const View& view,
+                                           const std::vector<ShownAlert>& alerts) {
+  if (!view.master) return paging_on_worker(view);
+  // Posted alerts are left out, because Prometheus may have made them from this list.
+  std::map<std::string_view, const ShownAlert*> due;
+  for (const ShownAlert& one : alerts) {
+    const bool is_raised =
+        one.record != nullptr || text_in(one.alert.labels, "alertname") == "QuorumLost";
+    if (is_raised && one.alert.source != AlertSource::Outside && !one.muted.any() &&
+        alerting::due_for_person(one.alert) <= view.now)
+      due.emplace(one.id, &one);
+  }
+  if (due.empty()) return {};
+  std::map<std::string, std::pair<std::string_view, const alerting::Alert*>> gravest;  // by subject
+  for (const ClusterProblem& problem : problems_of(view, alerts)) {
+    for (const std::string& id : problem.alerts) {
+      const auto found = due.find(id);
+      if (found == due.end()) continue;
+      const alerting::Alert& alert = found->second->alert;
+      const std::string subject = found->second->record != nullptr ? incident_of(alert) : "cluster";
+      const alerting::Alert*& known =
+          gravest.try_emplace(subject, problem.kind, &alert).first->second.second;
+      if (priority_of(alert) > priority_of(*known)) known = &alert;
+    }
+  }
+  std::vector<PagingProblem> paging;
+  paging.reserve(gravest.size());
+  for (const auto& [subject, one] : gravest)
+    paging.push_back({one.first, subject, std::string(text_in(one.second->labels, "severity"))});
+  return paging;
 }
 
 ApiResponse problem_list(const ViewRead& read) {

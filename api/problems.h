@@ -4,7 +4,9 @@
 // Pure. It reads the whole state, so it must not run on the control thread.
 #pragma once
 
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -24,5 +26,15 @@ inline constexpr std::string_view kProblemsPath = "/v1/problems";
 // a filter such as "workload/web", or empty for all problems.
 [[nodiscard]] nlohmann::json problems_json(const View& view, const std::vector<ShownAlert>& alerts,
                                            std::string_view subject = {});
+
+struct PagingProblem {
+  std::string_view kind;  // as in the list
+  std::string subject;    // the name of its incident, which stays when the cause changes
+  std::string severity;
+};
+// The problems that a person is notified of by default: their delays are over, and they are not
+// muted. `alerts` is as above.
+[[nodiscard]] std::vector<PagingProblem> paging_problems(const View& view,
+                                                         const std::vector<ShownAlert>& alerts);
 
 }  // namespace muster::agent

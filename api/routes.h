@@ -39,6 +39,8 @@ enum class Topic {
 };
 inline constexpr std::size_t kTopics = 16;
 
+inline constexpr std::string_view kTargetsPath = "/v1/sd/prometheus";
+
 // Where the answer comes from.
 enum class Source {
   Agent,      // what this agent knows by itself, at once

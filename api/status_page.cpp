@@ -8,6 +8,7 @@
 #include "alerting/builtin_alerts.h"
 #include "api/api.h"
 #include "api/view.h"
+#include "base/health/health.h"
 #include "base/serving/serving.h"
 
 namespace muster::agent {
@@ -32,7 +33,7 @@ ul,.summary{background:var(--card);border:1px solid var(--rule);border-radius:8p
 ul{list-style:none;margin:0;padding:0}li{padding:1rem}li+li{border-top:1px solid var(--rule)}
 .summary{border-left:6px solid var(--tone);padding:1rem;margin-bottom:1rem;font-size:1.125rem;font-weight:600}
 .good{--tone:var(--good)}.warn{--tone:var(--warn)}.bad{--tone:var(--bad)}.plan{--tone:var(--plan)}
-.off{--tone:var(--quiet)}
+.off,.old .state{--tone:var(--quiet)}
 .row{display:flex;justify-content:space-between;gap:1rem}
 .state{color:var(--tone);font-weight:600;white-space:nowrap}
 .quiet{color:var(--quiet);font-size:.875rem}main>.quiet:last-child{margin-top:2rem}
@@ -68,31 +69,39 @@ struct PublicItem {
   TimeSpans planned{};
 };
 
-PublicItem item_of(const CheckRecord& record, WallTime now) {
-  constexpr std::array kStates{DisplayState::Operational, DisplayState::Degraded,
-                               DisplayState::NoData, DisplayState::Outage};
-  PublicItem item{record.spec.public_name, DisplayState::NoData, history_of(record, now),
-                  outages_of(record, now), record.planned};
-  const CheckCondition condition = condition_of(record, now);
-  if (!record.has_result() || condition.unconfirmed_since) return item;
-  item.state = condition.is_down ? DisplayState::Outage
-                                 : kStates.at(static_cast<std::size_t>(condition.state));
-  return item;
+// Clients do not notice that a workload lacks some of its instances.
+DisplayState display_of(const SubjectHealth& health) {
+  if (health.planned) return DisplayState::Maintenance;
+  switch (health.state) {
+    case HealthState::Down: return DisplayState::Outage;
+    case HealthState::Unknown: return DisplayState::NoData;
+    case HealthState::Degraded:
+    case HealthState::Up: break;
+  }
+  return health.cause == HealthCause::CheckWarns ? DisplayState::Degraded
+                                                 : DisplayState::Operational;
+}
+
+PublicItem item_of(const ClusterState& state, const CheckRecord& record, WallTime now) {
+  SubjectHealth health = health_of(state, record, now);
+  health.planned = is_within(record.planned, now);  // after it, a check has no data until it runs
+  return {record.spec.public_name, display_of(health), history_of(record, now),
+          outages_of(record, now), record.planned};
 }
 
 PublicItem item_of(const ClusterState& state, const WorkloadRecord& record, const View& view) {
-  PublicItem item{record.spec.public_name, DisplayState::NoData,
+  PublicItem item{record.spec.public_name, display_of(health_of(state, record, nullptr, view.now)),
                   history_of(state, record, view.now)};
   if (const auto log = state.outages.find(record.spec.name); log != state.outages.end()) {
     item.planned = log->second.planned;
     for (const Outage& one : log->second.outages)
       item.outages.push_back({one.from, one.is_open() ? WallTime::max() : one.until});
-    if (is_wanted(state, record)) item.state = DisplayState::Operational;
   }
   const auto errors = state.alerts.find(
       fingerprint(alerting::builtin_labels("ServiceErrors", view.cluster, record.spec.name)));
-  if (errors != state.alerts.end() && !errors->second.over) item.state = DisplayState::Degraded;
-  if (is_down(state, record)) item.state = DisplayState::Outage;
+  if (item.state == DisplayState::Operational && errors != state.alerts.end() &&
+      !errors->second.over)
+    item.state = DisplayState::Degraded;
   return item;
 }
 
@@ -121,8 +130,10 @@ std::string minute_text(WallTime at) {
 std::string length_text(WallTime::duration length) {
   const auto all = std::chrono::ceil<std::chrono::seconds>(length).count();
   if (all < 60) return std::to_string(all) + " s";
-  return (all < 3600 ? "" : std::to_string(all / 3600) + " h ") + std::to_string(all / 60 % 60) +
-         " min";
+  if (all >= 3600)
+    return std::to_string(all / 3600) + " h " + std::to_string(all / 60 % 60) + " min";
+  return std::to_string(all / 60) + " min" +
+         (all % 60 == 0 ? "" : " " + std::to_string(all % 60) + " s");
 }
 
 std::string item_html(const PublicItem& item, WallTime now) {
@@ -181,7 +192,7 @@ ApiResponse public_status(const View& view) {
   const ClusterState& state = *view.master->state;
   std::vector<PublicItem> items;
   for (const auto& [name, record] : state.checks) {
-    if (!record.spec.public_name.empty()) items.push_back(item_of(record, view.now));
+    if (!record.spec.public_name.empty()) items.push_back(item_of(state, record, view.now));
   }
   for (const auto& [name, record] : state.workloads) {
     if (!record.spec.public_name.empty()) items.push_back(item_of(state, record, view));
@@ -189,8 +200,7 @@ ApiResponse public_status(const View& view) {
   std::ranges::stable_sort(items, {}, &PublicItem::name);
   DisplayState worst = DisplayState::Operational;
   std::string list;
-  for (PublicItem& item : items) {
-    if (is_within(item.planned, view.now)) item.state = DisplayState::Maintenance;
+  for (const PublicItem& item : items) {
     worst = std::max(worst, item.state);
     list += item_html(item, view.now);
   }
@@ -214,9 +224,13 @@ std::string status_page(std::string_view title, const std::optional<PublicStatus
     return page + summary_html("off", "No data is available at the moment") +
            "</main></body></html>\n";
   const std::string at = minute_text(status->received_at);
-  if (status->is_old)
-    page += summary_html("warn", "This page is out of date. It shows the state at " + at + ".");
-  return page + status->html + "<p class=quiet>Updated " + at + "</p></main></body></html>\n";
+  // The first line is the summary, which may no longer be true.
+  page +=
+      !status->is_old
+          ? status->html
+          : summary_html("warn", "This page is out of date. It shows the state at " + at + ".") +
+                "<div class=old>" + status->html.substr(status->html.find('\n') + 1) + "</div>";
+  return page + "<p class=quiet>Updated " + at + "</p></main></body></html>\n";
 }
 
 }  // namespace muster::agent

@@ -23,6 +23,15 @@ void add_uptime(const UptimeHistory& history, WallTime now, json& out) {
   out["uptime_30d"] = number_or_null(uptime.month);
 }
 
+json outage_json(const Outage& outage, WallTime now) {
+  const WallTime until = outage.is_open() ? std::max(now, outage.from) : outage.until;
+  return {{"start", rfc3339(outage.from)},
+          {"start_ms", outage.from.time_since_epoch().count()},
+          {"end", time_json(outage.until)},
+          {"seconds", seconds(until - outage.from)},
+          {"cause", outage.cause}};
+}
+
 json days_json(const UptimeHistory& history, WallTime now) {
   json days = json::array();
   for (const auto& [day, uptime] : daily_uptime(history, now))
@@ -40,14 +49,7 @@ void add_availability(const ClusterState& state, const std::string& workload, Wa
   json& outages = out["outages"] = json::array();
   const auto log = state.outages.find(workload);
   if (log == state.outages.end()) return;
-  for (const Outage& one : log->second.outages) {
-    const WallTime until = one.is_open() ? std::max(now, one.from) : one.until;
-    outages.push_back({{"start", rfc3339(one.from)},
-                       {"start_ms", one.from.time_since_epoch().count()},
-                       {"end", time_json(one.until)},
-                       {"seconds", seconds(until - one.from)},
-                       {"cause", one.cause}});
-  }
+  for (const Outage& one : log->second.outages) outages.push_back(outage_json(one, now));
 }
 
 }  // namespace muster::agent

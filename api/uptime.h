@@ -16,4 +16,6 @@ void add_uptime(const UptimeHistory& history, WallTime now, nlohmann::json& out)
 void add_availability(const ClusterState& state, const std::string& workload, WallTime now,
                       nlohmann::json& out);
 
+[[nodiscard]] nlohmann::json outage_json(const Outage& outage, WallTime now);
+
 }  // namespace muster::agent

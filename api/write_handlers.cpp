@@ -9,6 +9,7 @@
 #include "api/redaction.h"
 #include "api/writes.h"
 #include "base/problem.h"
+#include "base/serving/check_message.h"
 #include "identity/token.h"
 
 namespace muster::agent {
@@ -56,7 +57,7 @@ Result<PingCheck> ping_in(const Request& request) {
   text.erase(text.begin(), std::ranges::find_if(text, [](char c) { return (c & 0xc0) != 0x80; }));
   std::ranges::replace_if(
       text, [](char c) { return c == '\n' || c == '\r'; }, ' ');
-  ping.message = health::check_message(text);
+  ping.message = check_message(text);
   return ping;
 }
 

@@ -24,6 +24,16 @@ RequestTally RequestTally::of(const RequestCounts& counts) {
           static_cast<double>(counts.response_ms) / 1000};
 }
 
+RequestTally RequestTally::of_clients(RequestCounts counts) {
+  const std::uint64_t connections = std::min(counts.resent, counts.failed_connections);
+  const std::uint64_t errors =
+      std::min({counts.resent - connections, counts.errors, counts.answers});
+  counts.failed_connections -= connections;
+  counts.errors -= errors;
+  counts.answers -= errors;
+  return of(counts);
+}
+
 double RequestTally::failure_share() const {
   return requests() > kRoundingError ? failures() / requests() : 0;
 }

@@ -19,6 +19,8 @@ struct RequestTally {
   double seconds = 0;  // total response time of the answers
 
   [[nodiscard]] static RequestTally of(const RequestCounts& counts);
+  // Counts each request once, with its result after all retries.
+  [[nodiscard]] static RequestTally of_clients(RequestCounts counts);
   [[nodiscard]] double requests() const { return answers + failed_connections + abandoned; }
   // Requests that reached an instance.
   [[nodiscard]] double received() const { return answers + abandoned; }

@@ -101,4 +101,14 @@ template <class Texts>
   return to_hex(std::string(bytes.begin(), bytes.end()));
 }
 
+// "a; b; c; and 4 more".
+[[nodiscard]] inline std::string first_of(const std::vector<std::string>& items, std::size_t most,
+                                          const char* between = "; ") {
+  std::string text;
+  for (std::size_t i = 0; i < std::min(items.size(), most); ++i)
+    text.append(i == 0 ? "" : between).append(items[i]);
+  if (items.size() <= most) return text;
+  return text.append(between).append("and " + std::to_string(items.size() - most) + " more");
+}
+
 }  // namespace muster

@@ -35,6 +35,7 @@ struct RequestCounts {
   std::uint64_t overdue = 0;      // requests that have waited much longer than usual; not failures
   std::uint64_t response_ms = 0;  // total for all answers, measured until their headers arrive
   std::uint64_t abandoned = 0;    // overdue requests that their clients have given up; since 0.12
+  std::uint64_t resent = 0;       // failed connections and errors that were tried again; since 0.13
   RequestCounts& operator+=(const RequestCounts& more) {
     requests += more.requests;
     answers += more.answers;
@@ -43,6 +44,7 @@ struct RequestCounts {
     overdue += more.overdue;
     response_ms += more.response_ms;
     abandoned += more.abandoned;
+    resent += more.resent;
     return *this;
   }
   bool operator==(const RequestCounts&) const = default;

@@ -8,6 +8,7 @@
 #include "agent/config/yaml_config.h"
 #include "agent/runtime/workloads/asio_checks.h"
 #include "base/json_text.h"
+#include "base/serving/check_message.h"
 #include "base/value_text.h"
 #include "cli/cli_agent.h"
 #include "cli/cli_answers.h"
@@ -43,16 +44,15 @@ json check_result_json(const CheckSpec& spec, const health::ProbeResult& result)
     performance.push_back({{"label", one.label}, {"value", one.value}, {"unit", one.unit}});
   return {{"name", spec.name},
           {"state", to_text(result.state)},
-          {"message", health::check_message(result.message)},
+          {"message", check_message(result.message)},
           {"latency_seconds", seconds(result.took)},
           {"performance", std::move(performance)}};
 }
 
 void print_check_result(const CheckSpec& spec, const health::ProbeResult& result) {
-  std::printf("%s: %s after %s: %s\n", spec.name.c_str(),
-              std::string(to_text(result.state)).c_str(),
-              value_text(seconds(result.took), "s").c_str(),
-              shown(health::check_message(result.message)).c_str());
+  std::printf(
+      "%s: %s after %s: %s\n", spec.name.c_str(), std::string(to_text(result.state)).c_str(),
+      value_text(seconds(result.took), "s").c_str(), shown(check_message(result.message)).c_str());
   for (const health::PerformanceValue& one : result.performance)
     std::printf("  %s = %g%s%s\n", shown(one.label).c_str(), one.value, one.unit.empty() ? "" : " ",
                 one.unit.c_str());

@@ -93,6 +93,8 @@ std::string check_text(const json& check) {
   if (field(check, "ping_due").is_string())
     line("Pinged:  ",
          moment(check, "pinged_at") + ", the next is due by " + moment(check, "ping_due"));
+  if (const std::string outages = outages_text(check, kCheckOutagesMax); !outages.empty())
+    out += "Outages:\n" + outages;
   const std::vector<json> nodes = objects(check, "nodes");
   if (nodes.empty()) return out;
   TextTable table({"NODE", "STATE", "LATENCY", "LAST RUN", "RECENT", "ACTION", "MESSAGE"});

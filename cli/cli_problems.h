@@ -25,7 +25,8 @@ namespace muster::agent {
 // "uptime_30d".
 [[nodiscard]] std::string uptime_text(const nlohmann::json& subject, const char* key);
 [[nodiscard]] std::string both_uptimes_text(const nlohmann::json& subject);
-// Returns one line for each of a workload's latest outages, oldest first, up to `most` lines.
+// Returns one line for each of the latest outages of a workload or a check, oldest first, up to
+// `most` lines.
 [[nodiscard]] std::string outages_text(const nlohmann::json& workload, std::size_t most);
 
 }  // namespace muster::agent

@@ -156,7 +156,11 @@ muster_sim_test(leases.thaw_unconfirmed --mode leases --seeds 1..200 --seconds 6
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")
 set_tests_properties(sim.leases.thaw_unconfirmed
                      PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*(never two|fencing tokens only grow)")
+# An alert fires again while its all-clear is owed, and the coordinator changes.
+muster_sim_seeds(alerts SEEDS 60)
 muster_sim_test(units --mode units --seeds 1..100 --seconds 60)
+# A full disk keeps the record of an ended instance, whose unit then runs a new one.
+muster_sim_seeds(units SEEDS 154)
 # A member that was given up owes its demote, and its node reboots.
 muster_sim_seeds(units SEEDS 164145343 OPTIONS --seconds 60)
 # Twice as many seeds as there are pairs of a command and a situation.

@@ -108,6 +108,9 @@ Result<std::vector<StoredInstance>> SqliteInstances::load() {
 Status SqliteInstances::save(const StoredInstance& instance) {
   const InstanceId id = instance.assignment.instance;
   CHECK(id != 0);
+  while (!unforgotten_.empty()) {
+    if (Status forgotten = forget(*unforgotten_.begin()); !forgotten) return forgotten;
+  }
   const std::string bytes = encode(instance.assignment);
   const std::uint64_t restarts = instance.restarts |
                                  (instance.post_start_due ? kPostStartDue : std::uint64_t{0}) |
@@ -137,6 +140,14 @@ Status SqliteInstances::save_cluster(const std::string& id) {
   return save->bind_text(1, id).run();
 }
 
-Status SqliteInstances::forget(InstanceId instance) { return forget_.bind(1, instance).run(); }
+Status SqliteInstances::forget(InstanceId instance) {
+  Status forgotten = forget_.bind(1, instance).run();
+  if (forgotten) {
+    unforgotten_.erase(instance);
+  } else {
+    unforgotten_.insert(instance);
+  }
+  return forgotten;
+}
 
 }  // namespace muster::workloads

@@ -4,6 +4,7 @@
 // answered; one thread at a time, never the control thread. It knows no process and signals none.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,7 +32,9 @@ class SqliteInstances {
   // Durable when it returns; replaces what was saved under the same instance id. After an error
   // the older row still stands. Pre: the id is not 0.
   [[nodiscard]] Status save(const StoredInstance& instance);
-  [[nodiscard]] Status forget(InstanceId instance);  // fine if it is not there
+  // Fine if it is not there. After an error, save() tries again first: the next agent would stop
+  // the unit of a new instance for an old one.
+  [[nodiscard]] Status forget(InstanceId instance);
 
   // The id of the cluster to which this node belongs; empty: it never belonged to one.
   [[nodiscard]] Result<std::string> cluster();
@@ -42,6 +45,7 @@ class SqliteInstances {
   SqliteStatement save_;
   SqliteStatement forget_;
   std::string kernel_boot_;
+  std::set<InstanceId> unforgotten_;
 
   SqliteInstances(SqliteDatabase database, SqliteStatement save, SqliteStatement forget,
                   std::string kernel_boot)

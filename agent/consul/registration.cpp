@@ -11,6 +11,7 @@
 #include "api/services.h"
 #include "base/json_text.h"
 #include "base/problem.h"
+#include "base/serving/check_message.h"
 #include "workloads/spec/consul_definition.h"
 
 namespace muster::agent {
@@ -212,7 +213,7 @@ void set_ttl_state(const ConsulCallPtr& call, CheckState state, std::string outp
   call->subject = "check " + in_quotes(call->name);
   std::ranges::replace(output, '\n', ' ');
   const health::TtlUpdated update{registered_check_name(call->view().self.name, call->name), state,
-                                  health::check_message(output)};
+                                  check_message(output)};
   // If the check is listed but not running yet, wait for it. This happens when a node returns after
   // a failure and gets its checks again.
   const bool is_expected = running_check(call->view(), update.check) == nullptr &&

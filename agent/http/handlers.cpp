@@ -225,14 +225,15 @@ ApiResponse Handlers::read(OpenRequest& request) {
     const Admission admission(waiting_, CivetwebServer::kWaitingMax);
     return admission.granted() ? from_agent->answer(request) : busy("wait for other nodes here");
   }
-  if (request.route.path == kProblemsPath) return problems_read(request);
   const bool of_cluster = source_of(request.route, request.query) == Source::Cluster;
+  if (of_cluster && (request.route.path == kProblemsPath || request.route.path == kTargetsPath))
+    return read_without_quorum(request);
   return unless_known(request, of_cluster ? cluster_read(request) : own_read(request));
 }
 
-// It is needed most when no coordinator answers. Then this agent lists what it knows itself.
-// Root on a worker gets only that list.
-ApiResponse Handlers::problems_read(const OpenRequest& request) {
+// These reads are needed most when no coordinator answers. Then this agent lists what it knows
+// itself. Root on a worker gets only that list.
+ApiResponse Handlers::read_without_quorum(const OpenRequest& request) {
   const bool is_worker_itself = request.exchange.is_own_node() && !request.exchange.certificate();
   if (!is_worker_itself && !is_isolated(*ports_.view())) {
     ApiResponse answer = cluster_read(request);
@@ -240,7 +241,7 @@ ApiResponse Handlers::problems_read(const OpenRequest& request) {
   }
   const Making making(making_);
   const auto view = ports_.view();
-  return problem_list({*view, request.name, request.query});
+  return std::get<FromView>(request.route.answer).answer({*view, request.name, request.query});
 }
 
 struct Handlers::KeyRead {

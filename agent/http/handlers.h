@@ -134,7 +134,7 @@ class Handlers {
   ApiResponse read(OpenRequest& request);
   ApiResponse own_read(const OpenRequest& request);
   ApiResponse cluster_read(const OpenRequest& request);
-  ApiResponse problems_read(const OpenRequest& request);
+  ApiResponse read_without_quorum(const OpenRequest& request);
   ApiResponse stale_read(const OpenRequest& request, const std::string& query);
   std::optional<ApiResponse> forwarded_wait(const OpenRequest& request, Blocking& held,
                                             const std::string& query);

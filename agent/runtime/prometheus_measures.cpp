@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/alerts.h"
+#include "api/problems.h"
 #include "base/model/fitness.h"
 #include "base/serving/serving.h"
 #include "failover/placement.h"
@@ -125,7 +126,15 @@ void measure_fitness(collector::Instruments& to, const MasterView& master, WallT
 }
 
 void measure_alerts(collector::Instruments& to, const View& view) {
-  const std::vector<ShownAlert> alerts = alerts_now(view);
+  const std::vector<ShownAlert> alerts = view.master ? alerts_now(view) : std::vector<ShownAlert>();
+  Series problems;
+  for (const PagingProblem& one : paging_problems(view, alerts)) {
+    problems.push_back(
+        {{{"kind", std::string(one.kind)}, {"subject", one.subject}, {"severity", one.severity}},
+         1});
+  }
+  to.replace("muster_problem", problems);
+  if (!view.master) return;
   Series by_state;
   for (const std::string_view state : kAlertStates) {
     const auto count = std::count_if(alerts.begin(), alerts.end(),
@@ -345,6 +354,7 @@ void Measures::measure(const View& view, std::size_t rpc_streams) {
   to_.set("muster_disk_failing", {}, disk_failing ? 1 : 0);
   measure_services(to_, view);
   measure_sets(to_, view);
+  measure_alerts(to_, view);
   if (!view.master) return forget_mastery();
   mastered_ = true;
   to_.set("muster_raft_term", {}, static_cast<double>(view.master->term));
@@ -353,7 +363,6 @@ void Measures::measure(const View& view, std::size_t rpc_streams) {
   to_.set("muster_raft_has_leader", {}, view.master->has_leader ? 1 : 0);
   measure_masters(to_, view);
   measure_state(to_, *view.master);
-  measure_alerts(to_, view);
   measure_fitness(to_, *view.master, view.now);
   measure_failover(to_, *view.master->state);
   measure_rules(to_, *view.master->state);

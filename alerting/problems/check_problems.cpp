@@ -4,11 +4,10 @@
 #include <vector>
 
 #include "alerting/availability_rules.h"
-#include "alerting/check_dependencies.h"
-#include "alerting/problems/causes.h"
 #include "alerting/problems/problem_list.h"
 #include "alerting/rules.h"
-#include "base/serving/serving.h"
+#include "base/health/check_dependencies.h"
+#include "base/health/health.h"
 
 namespace muster::alerting {
 namespace {
@@ -36,8 +35,8 @@ class CheckProblems {
   void add_dependents();
 
  private:
-  // Returns false if no workload behind the check is down.
-  bool add_to_workload(const CheckRecord& record);
+  // Returns false unless a workload behind the check, or the node that it probes, is down.
+  bool add_to_cause(const CheckRecord& record);
   void add_per_node(const CheckRecord& record);
   void add_own(const CheckRecord& record);
   [[nodiscard]] const CheckRecord* cause_of(const CheckRecord& record, const CheckVote* vote) const;
@@ -54,7 +53,7 @@ const CheckRecord* CheckProblems::cause_of(const CheckRecord& record, const Chec
 }
 
 void CheckProblems::add(const CheckRecord& record) {
-  if (add_to_workload(record)) return;
+  if (add_to_cause(record)) return;
   if (is_per_node(record.spec) && !record.votes.empty() && !record.spec.depends_on.empty())
     return add_per_node(record);
   const CheckRecord* cause = cause_of(record, nullptr);
@@ -62,16 +61,13 @@ void CheckProblems::add(const CheckRecord& record) {
   dependents_[record.spec.name].try_emplace(cause->spec.name);
 }
 
-bool CheckProblems::add_to_workload(const CheckRecord& record) {
-  if (!condition_of(record, situation_.now).is_down) return false;
-  for (const WorkloadRecord* workload : workloads_behind(situation_.state, record)) {
-    ClusterProblem* problem = list_.explaining("workload", workload->spec.name);
-    if (problem == nullptr || !is_down(situation_.state, *workload)) continue;
-    problem->affected.push_back({"check", record.spec.name, shortened(find_cause(record))});
-    list_.explain("check", record.spec.name, *problem);
-    return true;
-  }
-  return false;
+bool CheckProblems::add_to_cause(const CheckRecord& record) {
+  const auto parent = health_of(situation_.state, record, situation_.now).parent;
+  ClusterProblem* problem = parent ? list_.explaining(parent->kind, parent->name) : nullptr;
+  if (problem == nullptr) return false;
+  problem->affected.push_back({"check", record.spec.name, shortened(cause_text(record))});
+  list_.explain("check", record.spec.name, *problem);
+  return true;
 }
 
 // The nodes on which no dependency explains the result make up the check's own problem.
@@ -103,12 +99,13 @@ void CheckProblems::add_per_node(const CheckRecord& record) {
 
 void CheckProblems::add_own(const CheckRecord& record) {
   const CheckSpec& spec = record.spec;
-  const CheckCondition condition = condition_of(record, situation_.now);
-  const bool fails = condition.state == CheckState::Failing;
-  const bool warns = condition.state == CheckState::Warning;
+  const SubjectHealth health = health_of(situation_.state, record, situation_.now);
+  const bool fails = health.cause == HealthCause::CheckFails;
+  const bool warns = health.cause == HealthCause::CheckWarns;
+  const bool is_down = health.state == HealthState::Down;
   const auto nodes =
       static_cast<std::size_t>(std::ranges::count_if(record.votes, [&](const CheckVote& vote) {
-        return !vote.absent && vote.state == condition.state;
+        return !vote.absent && vote.state == record.state;
       }));
   if (nodes == 0 && !record.votes.empty() && !fails) {  // the check's nodes are down
     if (ClusterProblem* owner = list_.explaining("node", record.votes.front().node))
@@ -123,18 +120,19 @@ void CheckProblems::add_own(const CheckRecord& record) {
                   (fails   ? " is failing"
                    : warns ? " has a warning"
                            : " cannot be run");
-  if (condition.is_planned)
-    problem.title += condition.unconfirmed_since ? " after planned downtime, until its next result"
-                                                 : " during planned downtime";
-  if (condition.is_down && spec.severity == "critical") problem.severity = Severity::Critical;
-  if (condition.is_planned || spec.severity == "info") problem.severity = Severity::Note;
+  if (health.planned)
+    problem.title += is_within(record.planned, situation_.now)
+                         ? " during planned downtime"
+                         : " after planned downtime, until its next result";
+  if (is_down && spec.severity == "critical") problem.severity = Severity::Critical;
+  if (health.planned || spec.severity == "info") problem.severity = Severity::Note;
   if (nodes != 0) problem.impact = "on " + counted(nodes, "node");
-  if (condition.is_down && !fails) problem.impact = "it was failing, and has not passed since";
-  problem.cause = find_cause(record);
+  if (is_down && !fails) problem.impact = "it was failing, and has not passed since";
+  problem.cause = cause_text(record);
   if (const std::string target = shortened(target_of(spec.probe)); !target.empty())
     problem.remedy = "look at " + target + "; ";
   problem.remedy += "`muster checks " + spec.name + "` shows what each node saw";
-  problem.since = condition.since;
+  problem.since = health.since;
   list_.explain("check", spec.name, list_.add(std::move(problem)));
 }
 

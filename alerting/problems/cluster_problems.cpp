@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <set>
 
-#include "alerting/problems/causes.h"
 #include "alerting/problems/failing_receivers.h"
 #include "alerting/problems/problem_list.h"
+#include "base/health/health.h"
 #include "base/quantity.h"
 
 namespace muster::alerting {
@@ -63,7 +63,7 @@ void add_brake(const ClusterState& state, ProblemList& list) {
   ClusterProblem& problem = list.add(
       {"brake-engaged", {}, Severity::Critical, "failover is stopped by the mass-failure brake"});
   for (const auto& [name, node] : state.nodes) {
-    if (node.state != NodeState::Failed) continue;
+    if (!is_behind_brake(state, node)) continue;
     problem.affected.push_back({"node", name});
     list.explain("node", name, problem);
   }

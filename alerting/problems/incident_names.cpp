@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "alerting/builtin_alerts.h"
-#include "alerting/check_dependencies.h"
 #include "alerting/outage_series.h"
+#include "base/health/check_dependencies.h"
 #include "base/model/instance_index.h"
 #include "base/quantity.h"
 #include "base/serving/serving.h"
@@ -18,6 +18,7 @@ namespace muster::alerting {
 namespace {
 
 constexpr std::size_t kDependenciesFollowedMax = 256;
+constexpr const char* kFailedNodes = "failed nodes";
 
 // Something whose trouble may have caused an alert.
 struct Origin {
@@ -45,7 +46,9 @@ class IncidentNames {
     WallTime starts_at{};  // of the newest alert
   };
   void add_node(const NodeName& name, WallTime starts_at, Origins& origins) const;
-  void add_lost_node(const std::string& workload, WallTime starts_at, Origins& origins) const;
+  void add_failed_node(const NodeRecord& node, WallTime starts_at, Origins& origins) const;
+  void add_lost_node(const std::string& workload, WallTime starts_at,
+                     WallTime::duration follows_within, Origins& origins) const;
   // Follows `after` and `uses` through the workloads that were down at about that time.
   void add_workloads(std::vector<std::string> names, WallTime since, bool is_new,
                      Origins& origins) const;
@@ -68,12 +71,19 @@ void IncidentNames::add(const Origins& origins, const std::string& incident, Wal
 // A pager wakes nobody for an alert that joins an open incident. So an alert that has been firing
 // for long, and may have been acknowledged and forgotten, does not absorb new trouble.
 std::string IncidentNames::choose(const Origins& origins, WallTime starts_at) const {
+  const auto incident_with = [&](const Origin& origin) -> const std::string* {
+    const auto open = open_.find(origin.name);
+    const bool is_recent =
+        open != open_.end() && open->second.starts_at >= origin.since - origin.joins_within;
+    return is_recent ? &open->second.incident : nullptr;
+  };
+  // A subject's trouble stays in the incident in which it was first reported.
+  if (const std::string* own = incident_with(origins.front())) return *own;
   for (auto origin = origins.rbegin(); origin != origins.rend(); ++origin) {
-    const auto open = open_.find(origin->name);
-    if (open != open_.end() && open->second.starts_at >= origin->since - origin->joins_within)
-      return open->second.incident;
+    if (const std::string* incident = incident_with(*origin)) return *incident;
   }
-  const std::string& name = origins.front().name;
+  const auto is_subject = [](const Origin& origin) { return origin.name != kFailedNodes; };
+  const std::string& name = std::ranges::find_last_if(origins, is_subject).front().name;
   return taken_.contains(name) ? name + " at " + utc_text(starts_at) : name;
 }
 
@@ -83,16 +93,22 @@ void IncidentNames::add_node(const NodeName& name, WallTime starts_at, Origins& 
   origins.push_back({node_incident(name), is_away ? node->second.since : starts_at});
 }
 
+// The nodes behind the mass-failure brake have no alerts of their own.
+void IncidentNames::add_failed_node(const NodeRecord& node, WallTime starts_at,
+                                    Origins& origins) const {
+  if (state_.brake) origins.push_back({"brake", node.since});
+  add_node(node.info.name, starts_at, origins);
+}
+
 void IncidentNames::add_lost_node(const std::string& workload, WallTime starts_at,
-                                  Origins& origins) const {
+                                  WallTime::duration follows_within, Origins& origins) const {
   for (const Placement* instance : placements_of(state_, workload)) {
     const auto node = state_.nodes.find(instance->node);
     if (node == state_.nodes.end() || node->second.state != NodeState::Failed ||
-        std::chrono::abs(starts_at - node->second.since) > kRecursWithin)
+        node->second.since - starts_at > kRecursWithin ||
+        starts_at - node->second.since > follows_within)
       continue;
-    // The nodes behind the mass-failure brake have no alerts of their own.
-    if (state_.brake) origins.push_back({"brake", node->second.since});
-    return add_node(instance->node, starts_at, origins);
+    return add_failed_node(node->second, starts_at, origins);
   }
 }
 
@@ -107,9 +123,13 @@ void IncidentNames::add_workloads(std::vector<std::string> names, WallTime since
     const bool had_outage = series.outages != 0 && series.recovered_at >= since;
     const bool is_subject = origins.empty();
     if (is_subject && had_outage) since = std::min(since, series.from);
-    if (is_subject || had_outage || is_down(state_, record->second)) {
+    const bool came_later = had_outage && series.from > since + kDownFor;
+    if (is_subject || (!came_later && (had_outage || is_down(state_, record->second)))) {
       origins.push_back({"workload " + spec.name, had_outage ? series.from : since});
-      if (is_new) add_lost_node(spec.name, origins.back().since, origins);
+      // A workload that has served on without the node has another reason to be down.
+      if (is_new)
+        add_lost_node(spec.name, origins.back().since,
+                      had_outage ? kFailTogetherWithin : kRecursWithin, origins);
     }
     // A workload whose probe passes may still fail because of its own dependencies.
     names.insert(names.end(), spec.after.begin(), spec.after.end());
@@ -140,14 +160,20 @@ Origins IncidentNames::origins_of(const Alert& alert, const BuiltinAlert& builti
     const std::string node(text_in(alert.labels, "node"));
     origins.push_back({"check " + subject + (node.empty() ? "" : " on " + node), alert.starts_at});
     std::vector<std::string> names;
+    const NodeRecord* target = nullptr;
     if (const auto check = state_.checks.find(subject); check != state_.checks.end()) {
       for (const WorkloadRecord* one : workloads_behind(state_, check->second))
         names.push_back(one->spec.name);
+      if (is_new) target = failed_target_of(state_, check->second.spec);
     }
     add_workloads(std::move(names), alert.starts_at, is_new, origins);
+    if (target != nullptr) add_failed_node(*target, alert.starts_at, origins);
   }
-  if (builtin.name == "NodeFailed" || builtin.subject == BuiltinAlert::kBrake)
-    origins.push_back({"failed nodes", alert.starts_at, kFailTogetherWithin});
+  // An election comes before the failure that caused it is known.
+  const bool may_have_failed = builtin.subject == BuiltinAlert::kFormerCoordinator &&
+                               context_.unheard_since.contains(subject);
+  if (builtin.name == "NodeFailed" || builtin.subject == BuiltinAlert::kBrake || may_have_failed)
+    origins.push_back({kFailedNodes, alert.starts_at, kFailTogetherWithin});
   return origins;
 }
 
@@ -165,11 +191,15 @@ void name_incidents(const ClusterState& state, const AvailabilityContext& contex
   for (Alert& alert : alerts) {
     const BuiltinAlert* builtin = builtin_of(alert);
     if (builtin == nullptr || builtin->incident == BuiltinAlert::Incident::Alone) continue;
-    const AlertRecord* record = record_firing(state, alert);
-    if (record == nullptr) {
+    // An alert that returns while its all-clear is owed keeps its incident, or that would stay
+    // open.
+    const auto known = state.alerts.find(fingerprint(alert.labels));
+    if (known == state.alerts.end() ||
+        (known->second.over && known->second.notifications.empty())) {
       fresh.emplace_back(&alert, builtin);
       continue;
     }
+    const AlertRecord* record = &known->second;
     if (record->annotations.contains(kIncident))
       alert.annotations.set(kIncident, record->annotations.at(kIncident));
     recorded.emplace_back(record, builtin);

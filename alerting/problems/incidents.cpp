@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "alerting/outage_series.h"
-#include "alerting/problems/causes.h"
 #include "alerting/problems/incident_names.h"
 #include "alerting/rules.h"
+#include "base/health/health.h"
 
 namespace muster::alerting {
 namespace {
@@ -80,7 +80,7 @@ bool may_stem_from_downtime(const ClusterState& state, const Alert& alert, WallT
       record_firing(state, alert) != nullptr)
     return false;
   return std::ranges::any_of(log->planned, [&](const TimeSpan& span) {
-    return span.from <= now && now - span.until < RuleOptions{}.settled_after;
+    return span.from <= now && now - span.until < kLoopSettledAfter;
   });
 }
 
@@ -106,17 +106,18 @@ bool keep_explanation(const ClusterState& state, Alert& alert) {
   return record != nullptr;
 }
 
-void explain_workload(const ClusterState& state, const WorkloadCause& cause, Alert& alert) {
-  if (cause.kind == WorkloadCause::Kind::None)  // no cause is visible between two crashes
+void explain_workload(const ClusterState& state, const WorkloadHealth& health, Alert& alert) {
+  if (health.cause == HealthCause::None)  // no cause is visible between two crashes
     return void(keep_explanation(state, alert));
-  const bool serves_short = !cause.is_down && cause.ready != 0 && cause.ready < cause.wanted &&
+  const bool serves_short = !health.is_down() && health.ready != 0 &&
+                            health.ready < health.wanted &&
                             text_in(alert.labels, "alertname") == "WorkloadUnplaceable";
-  alert.annotations.set("cause", serves_short ? "it serves with " + std::to_string(cause.ready) +
-                                                    " of " + std::to_string(cause.wanted) +
-                                                    " instances; " + cause.text
-                                              : cause.text);
+  alert.annotations.set("cause", serves_short ? "it serves with " + std::to_string(health.ready) +
+                                                    " of " + std::to_string(health.wanted) +
+                                                    " instances; " + health.text
+                                              : health.text);
   alert.annotations.erase("output");
-  if (!cause.output.empty()) alert.annotations.set("output", cause.output);
+  if (!health.output.empty()) alert.annotations.set("output", health.output);
 }
 
 // Finding a cause reads all instances of the workload. In a large cluster, each evaluation
@@ -134,7 +135,7 @@ std::size_t seconds_between_refreshes(const ClusterState& state, const std::vect
 
 void explain(const ClusterState& state, const AvailabilityContext& context, WallTime now,
              std::vector<Alert>& alerts) {
-  std::map<const WorkloadRecord*, WorkloadCause> causes;
+  std::map<const WorkloadRecord*, WorkloadHealth> causes;
   const std::size_t period = seconds_between_refreshes(state, alerts);
   const auto second = static_cast<std::uint64_t>(now.time_since_epoch() / std::chrono::seconds(1));
   for (Alert& alert : alerts) {
@@ -144,7 +145,7 @@ void explain(const ClusterState& state, const AvailabilityContext& context, Wall
     const NodeName node(text_in(alert.labels, "node"));
     if (check != nullptr) {
       if (check->state == CheckState::Passing && keep_explanation(state, alert)) continue;
-      alert.annotations.set("cause", find_cause(*check, is_per_node(check->spec) ? node : ""));
+      alert.annotations.set("cause", cause_text(*check, is_per_node(check->spec) ? node : ""));
     } else if (builtin == nullptr) {
       continue;
     } else if (builtin->name == "NodeFailed") {
@@ -153,7 +154,7 @@ void explain(const ClusterState& state, const AvailabilityContext& context, Wall
       const bool is_due = (fnv1a64(workload->spec.name) + second) % period == 0;
       if (!is_due && keep_explanation(state, alert)) continue;
       const auto [cause, is_new] = causes.try_emplace(workload);
-      if (is_new) cause->second = find_cause(state, *workload, context.waits, now);
+      if (is_new) cause->second = health_of(state, *workload, context.waits, now);
       explain_workload(state, cause->second, alert);
     }
   }
@@ -165,6 +166,26 @@ bool awaits_recovery(const ClusterState& state, const AlertRecord& record, WallT
   return record.annotations.contains(kHeld) || is_unrecovered(state, record, now);
 }
 
+// Nodes and their own checks have no record of outages. One that has failed again soon after its
+// all-clear must stay well for twice as long as it did then.
+bool Incidents::may_relapse(const ClusterState& state, const std::string& id,
+                            const AlertRecord& record, WallTime now) {
+  const std::string_view name = text_in(record.labels, "alertname");
+  if ((name != "NodeFailed" &&
+       (name != "CheckFailed" || subject_in(state.checks, record.labels, "check") == nullptr)) ||
+      subject_in(state.nodes, record.labels, "node") == nullptr)
+    return false;
+  Relapse& last = relapses_[id];
+  if (last.well_since == WallTime{}) last.well_since = now;
+  const WallTime::duration pause = record.starts_at - last.ended_at;
+  if (pause >= WallTime::duration{0} && pause <= kRecursWithin &&
+      std::chrono::abs(now - last.well_since) <
+          std::min<WallTime::duration>(2 * pause, kRecursWithin))
+    return true;
+  if (last.well_since - record.starts_at >= kPersonWaits) last.ended_at = now;
+  return false;
+}
+
 void Incidents::complete(const ClusterState& state, const AvailabilityContext& context,
                          WallTime now, std::vector<Alert>& alerts) {
   state.alerts.changes_since(records_, [&](const auto* was, const auto* is) {
@@ -173,6 +194,10 @@ void Incidents::complete(const ClusterState& state, const AvailabilityContext& c
       firing_.insert(is->first);
   });
   records_ = state.alerts;
+  std::erase_if(relapses_, [&](const auto& one) {
+    return !firing_.contains(one.first) &&
+           std::chrono::abs(now - one.second.ended_at) > 2 * kRecursWithin;
+  });
   std::erase_if(alerts, [&](const Alert& one) { return may_stem_from_downtime(state, one, now); });
   std::vector<std::string> found;
   found.reserve(alerts.size());
@@ -180,10 +205,13 @@ void Incidents::complete(const ClusterState& state, const AvailabilityContext& c
   std::ranges::sort(found);
   for (const std::string& id : firing_) {
     const AlertRecord& record = records_.at(id);
-    if (std::ranges::binary_search(found, identity_of(record.labels))) continue;
+    const bool is_found = std::ranges::binary_search(found, identity_of(record.labels));
+    const bool is_unwell = is_found || is_unrecovered(state, record, now);
+    if (is_unwell && relapses_.contains(id)) relapses_[id].well_since = {};
+    if (is_found) continue;
     if (std::optional<Alert> last = about_forgotten_node(state, record))
       alerts.push_back(std::move(*last));
-    if (!is_unrecovered(state, record, now)) continue;
+    if (!is_unwell && !may_relapse(state, id, record, now)) continue;
     Alert& alert = alerts.emplace_back(alert_of(record));
     alert.annotations.set(kHeld, "no recovery has been seen yet");
     if (waits_for(record.labels,

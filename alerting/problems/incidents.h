@@ -1,7 +1,8 @@
 // Turns cluster alerts into incidents. An alert keeps firing until recovery is observed, names its
 // current cause, and joins the incident of what has caused it.
 //
-// A core; one for each term of a coordinator. All of its lasting state is in the alert records.
+// A core; one for each term of a coordinator. Its state is in the alert records, apart from recent
+// relapses.
 #pragma once
 
 #include <map>
@@ -22,6 +23,14 @@ class Incidents {
                 std::vector<Alert>& alerts);
 
  private:
+  struct Relapse {
+    WallTime ended_at{};    // of the last alert that lasted long enough to reach a person
+    WallTime well_since{};  // while the next one is held
+  };
+  [[nodiscard]] bool may_relapse(const ClusterState& state, const std::string& id,
+                                 const AlertRecord& record, WallTime now);
+
+  std::map<std::string, Relapse> relapses_;   // by fingerprint; only of nodes and their checks
   CowMap<std::string, AlertRecord> records_;  // as of the previous call
   std::set<std::string> firing_;  // the fingerprints of the firing cluster alerts in records_
 };

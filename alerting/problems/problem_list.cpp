@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "alerting/builtin_alerts.h"
+#include "base/serving/serving.h"
 
 namespace muster::alerting {
 namespace {
@@ -20,11 +21,40 @@ ClusterProblem* explanation_of(const Alert& alert, ProblemList& list) {
 // An election is only a note, not a problem. So is an alert that always fires, such as a watchdog.
 Severity severity_of(const Alert& alert) {
   const std::string_view severity = text_in(alert.labels, "severity");
-  const BuiltinAlert* builtin = builtin_of(alert);
-  if (severity == "info" || severity == "none" ||
-      (builtin != nullptr && builtin->person == BuiltinAlert::Person::Never))
+  if (severity == "info" || severity == "none" || due_for_person(alert) == WallTime::max())
     return Severity::Note;
   return severity == "critical" ? Severity::Critical : Severity::Warning;
+}
+
+// Returns the subject if the alert fires only in case that fails again.
+std::optional<ProblemSubject> recovered_subject(const ClusterState& state, const Alert& alert) {
+  const BuiltinAlert* builtin = builtin_of(alert);
+  if (builtin == nullptr ||
+      (!alert.annotations.contains("held") && builtin->name != "WorkloadDown"))
+    return std::nullopt;
+  const std::string name(text_in(alert.labels, builtin->subject.label));
+  const auto workload = state.workloads.find(name);
+  const auto check = state.checks.find(name);
+  const bool is_well =
+      builtin->subject == BuiltinAlert::kWorkload
+          ? workload != state.workloads.end() && !workload->second.spec.job &&
+                has_serving_instance(state, workload->second.spec) &&
+                !is_down(state, workload->second)
+      : builtin->subject == BuiltinAlert::kCheck
+          ? check != state.checks.end() && check->second.state == CheckState::Passing
+          : builtin->name == "NodeFailed";
+  return is_well ? std::optional(ProblemSubject{builtin->subject.kind, name}) : std::nullopt;
+}
+
+void add_recovered(const ProblemSubject& subject, const Situation::Firing& firing,
+                   ProblemList& list) {
+  const std::string what = std::string(subject.kind) + " " + subject.name;
+  ClusterProblem& note = list.share(
+      "recovered",
+      {"alert-held", subject, Severity::Note, what + " has recovered", "",
+       "the all-clear waits for a while, in case of another failure"},
+      [](const std::string& number) { return number + " alerts are kept open after a recovery"; });
+  note.alerts.push_back(firing.id);
 }
 
 ClusterProblem& add_alert(const Situation::Firing& firing, ProblemList& list) {
@@ -112,6 +142,11 @@ void add_alerts(const Situation& situation, ProblemList& list) {
     ClusterProblem* problem = explanation_of(alert, list);
     const bool is_explained = problem != nullptr;
     if (!is_explained && firing.is_muted) continue;
+    if (const auto subject =
+            is_explained ? std::nullopt : recovered_subject(situation.state, alert)) {
+      add_recovered(*subject, firing, list);
+      continue;
+    }
     if (!is_explained) problem = &add_alert(firing, list);
     const bool is_handled = firing.is_muted || situation.now < alert.acknowledged_until;
     problem->is_handled = is_handled && (problem->is_handled || problem->alerts.empty());

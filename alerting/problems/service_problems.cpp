@@ -3,29 +3,24 @@
 #include <set>
 
 #include "alerting/availability_rules.h"
-#include "alerting/problems/causes.h"
 #include "alerting/problems/problem_list.h"
 #include "alerting/rules.h"
+#include "base/health/health.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
-#include "base/policy/data_location.h"
 
 namespace muster::alerting {
 namespace {
 
-using Kind = WorkloadCause::Kind;
+using Kind = HealthCause;
 
-// How long a planned step may leave a workload with too few instances, or with none.
-constexpr std::chrono::seconds kPlannedShortageMax{30};
-constexpr std::chrono::seconds kPlannedOutageMax{15};
-
-ClusterProblem described(const std::string& name, const WorkloadCause& cause) {
+ClusterProblem described(const std::string& name, const WorkloadHealth& health) {
   const auto as = [&](std::string_view kind, std::string title, std::string remedy) {
     return ClusterProblem{.kind = kind, .title = std::move(title), .remedy = std::move(remedy)};
   };
   std::string logs = "`muster logs " + name + "` shows its output";
-  if (!cause.remedy.empty()) logs.append("; ").append(cause.remedy);
-  switch (cause.kind) {
+  if (!health.remedy.empty()) logs.append("; ").append(health.remedy);
+  switch (health.cause) {
     case Kind::RolloutFailed:
       return as("workload-rollout-failed", "the rollout of " + name + " failed",
                 "`muster rollout revert " + name + "`, or apply a corrected spec");
@@ -34,82 +29,59 @@ ClusterProblem described(const std::string& name, const WorkloadCause& cause) {
                 "fix the cause, then `muster job start " + name + "`");
     case Kind::CannotStart:
       return as("workload-cannot-start", name + " cannot start",
-                "install what is missing on " + cause.node + ", or correct the spec");
+                "install what is missing on " + health.node + ", or correct the spec");
     case Kind::GivenUp:
       return as("workload-given-up", name + " failed and is not restarted",
                 "fix the cause, then `muster restart " + name + "`");
     case Kind::Crashing: return as("workload-crashing", name + " keeps crashing", logs);
     case Kind::Unplaceable:
       return as("workload-unplaceable", "no node can run " + name,
-                cause.remedy.empty() ? "add a node, or relax its constraints or resources"
-                                     : cause.remedy);
+                health.remedy.empty() ? "add a node, or relax its constraints or resources"
+                                      : health.remedy);
     case Kind::NoActive:
       return as("workload-inactive", "no instance of " + name + " is active",
                 "`muster workloads " + name + "` says what each instance waits for");
     case Kind::FailsClients:
       return as("workload-fails-clients", name + " is ready, but fails its clients",
                 "`muster workloads " + name + "` has the figures of each instance; " + logs);
-    case Kind::None:
-    case Kind::NodeLost:
-    case Kind::NotReady: break;
+    default: break;
   }
   return as("workload-not-ready", name + " is not ready", logs);
-}
-
-bool is_in_downtime(const ClusterState& state, const std::string& workload, WallTime now) {
-  const auto log = state.outages.find(workload);
-  return log != state.outages.end() &&
-         std::ranges::any_of(log->second.planned, [&](const TimeSpan& one) {
-           return one.from <= now && now < one.until;
-         });
 }
 
 class WorkloadProblems {
  public:
   WorkloadProblems(const Situation& situation, ProblemList& list)
-      : situation_(situation),
-        list_(list),
-        maintained_(nodes_in_maintenance(situation.state, situation.now)) {}
+      : situation_(situation), list_(list) {}
 
   void add(const WorkloadRecord& record);
   void add_notes(const WorkloadRecord& record);
 
  private:
-  [[nodiscard]] bool is_planned(const WorkloadCause& cause) const;
-  [[nodiscard]] std::string impact_of(const WorkloadCause& cause) const;
+  [[nodiscard]] std::string impact_of(const WorkloadHealth& health) const;
   // Adds the workload to the problem that causes its failure. Returns false if there is no such
   // problem.
-  bool add_as_affected(const WorkloadRecord& record, const WorkloadCause& cause);
+  bool add_as_affected(const WorkloadRecord& record, const WorkloadHealth& health);
 
   const Situation& situation_;
   ProblemList& list_;
-  std::size_t maintained_;
 };
 
-bool WorkloadProblems::is_planned(const WorkloadCause& cause) const {
-  const bool lacks_only_maintained =
-      maintained_ != 0 && !cause.is_down && cause.ready + maintained_ >= cause.wanted;
-  if (lacks_only_maintained && cause.kind == Kind::Unplaceable) return true;
-  if (!cause.may_be_planned) return false;
-  return (lacks_only_maintained && cause.instance == 0) ||
-         situation_.now - cause.since < (cause.is_down ? kPlannedOutageMax : kPlannedShortageMax);
-}
-
-std::string WorkloadProblems::impact_of(const WorkloadCause& cause) const {
-  if (cause.wanted == 0) return "";
-  return std::to_string(std::min(cause.ready, cause.wanted)) + " of " +
-         std::to_string(cause.wanted) + " ready" +
+std::string WorkloadProblems::impact_of(const WorkloadHealth& health) const {
+  if (health.wanted == 0) return "";
+  return std::to_string(std::min(health.ready, health.wanted)) + " of " +
+         std::to_string(health.wanted) + " ready" +
          (situation_.knows_only_itself ? " on " + situation_.self : "");
 }
 
-bool WorkloadProblems::add_as_affected(const WorkloadRecord& record, const WorkloadCause& cause) {
+bool WorkloadProblems::add_as_affected(const WorkloadRecord& record, const WorkloadHealth& health) {
   const WorkloadSpec& spec = record.spec;
   ClusterProblem* owner = nullptr;
-  std::string note = cause.text;
-  bool is_down = cause.is_down;
+  std::string note = health.text;
+  bool is_down = health.is_down();
   bool is_unknown = false;
-  const bool waits = cause.kind == Kind::NotReady || cause.kind == Kind::NoActive;
-  if (situation_.isolation && cause.kind == Kind::None && stops_without_quorum(spec) &&
+  const bool waits = health.cause == Kind::NotReady || health.cause == Kind::NoActive;
+  if (situation_.isolation && health.cause == Kind::None && stops_without_quorum(spec) &&
       record.replicas() != 0 &&
       std::ranges::none_of(placements_of(situation_.state, spec.name),
                            [](const Placement* one) { return one->fencing.is_off(); })) {
@@ -118,18 +90,16 @@ bool WorkloadProblems::add_as_affected(const WorkloadRecord& record, const Workl
     note = "it stops without a quorum";
     is_down = true;
   } else if (situation_.isolation && waits &&
-             (cause.instance == 0 || lease_of(spec) != Duration{0})) {
+             (health.instance == 0 || lease_of(spec) != Duration{0})) {
     owner = list_.explaining("quorum", "");
-    is_unknown = cause.instance == 0;
+    is_unknown = health.instance == 0;
     if (is_unknown) note = "its nodes do not answer " + situation_.self + ", so it may be down";
-  } else if (cause.kind == Kind::NodeLost) {
-    owner = list_.explaining("node", cause.node);
-    note = cause.obstacle;
-  } else if (waits && cause.is_unreachable) {
-    owner = list_.explaining("node", cause.node);
+  } else if (health.parent && (waits || health.cause == Kind::NodeLost)) {
+    owner = list_.explaining(health.parent->kind, health.parent->name);
+    if (!waits) note = health.obstacle;
   }
   if (owner == nullptr) return false;
-  const std::string impact = is_unknown ? "" : impact_of(cause);
+  const std::string impact = is_unknown ? "" : impact_of(health);
   owner->affected.push_back(
       {"workload", spec.name, impact + (impact.empty() || note.empty() ? "" : ", ") + note});
   owner->is_outage = owner->is_outage || is_down;
@@ -140,37 +110,35 @@ bool WorkloadProblems::add_as_affected(const WorkloadRecord& record, const Workl
 
 void WorkloadProblems::add(const WorkloadRecord& record) {
   const std::string& name = record.spec.name;
-  const WorkloadCause cause =
-      find_cause(situation_.state, record, situation_.waits, situation_.now);
-  if (add_as_affected(record, cause) || cause.kind == Kind::None || is_planned(cause)) return;
-  ClusterProblem problem = described(name, cause);
-  const bool needs_operator = cause.kind == Kind::RolloutFailed || cause.kind == Kind::GivenUp ||
-                              cause.kind == Kind::Unplaceable;
+  const WorkloadHealth health =
+      health_of(situation_.state, record, situation_.waits, situation_.now);
+  if (add_as_affected(record, health) || health.cause == Kind::None || health.is_expected) return;
+  ClusterProblem problem = described(name, health);
+  const bool needs_operator = health.cause == Kind::RolloutFailed ||
+                              health.cause == Kind::GivenUp || health.cause == Kind::Unplaceable;
   problem.subject = {"workload", name};
-  problem.severity = cause.is_down || needs_operator ? Severity::Critical : Severity::Warning;
-  problem.impact = impact_of(cause);
-  problem.cause = cause.kind == Kind::Unplaceable ? cause.obstacle : cause.text;
-  problem.output = cause.output;
-  problem.since = cause.since;
-  problem.instance = cause.instance;
-  problem.node = cause.node;
-  problem.is_outage = cause.is_down;
-  if (cause.kind == Kind::CannotStart && !record.spec.artifacts.empty())
+  problem.severity = health.is_down() || needs_operator ? Severity::Critical : Severity::Warning;
+  problem.impact = impact_of(health);
+  problem.cause = health.cause == Kind::Unplaceable ? health.obstacle : health.text;
+  problem.output = health.output;
+  problem.since = health.since;
+  problem.instance = health.instance;
+  problem.node = health.node;
+  problem.is_outage = health.is_down();
+  if (health.cause == Kind::CannotStart && !record.spec.artifacts.empty())
     problem.remedy += "; the path of a file in an archive includes the archive's directories";
-  const auto node = situation_.state.nodes.find(cause.node);
-  if (cause.kind == Kind::CannotStart && node != situation_.state.nodes.end() &&
+  const auto node = situation_.state.nodes.find(health.node);
+  if (health.cause == Kind::CannotStart && node != situation_.state.nodes.end() &&
       !node->second.info.takes_workloads)
     problem.remedy =
-        "`muster node drain " + cause.node + "` moves it, without any data that it has there";
-  const bool waits_for_node =
-      cause.kind == Kind::Unplaceable && waits_by_plan(situation_.state, record, situation_.now);
-  if (waits_for_node || is_in_downtime(situation_.state, name, situation_.now)) {
+        "`muster node drain " + health.node + "` moves it, without any data that it has there";
+  if (health.planned) {
     problem.severity = Severity::Note;
     problem.title += " during planned downtime";
     problem.is_outage = false;
   }
   const std::string key =
-      cause.kind == Kind::Unplaceable ? "unplaceable " + cause.text : "workload " + name;
+      health.cause == Kind::Unplaceable ? "unplaceable " + health.text : "workload " + name;
   list_.explain("workload", name,
                 list_.share(key, std::move(problem), [](const std::string& number) {
                   return "no node can run " + number + " workloads";

@@ -68,6 +68,18 @@ std::string cause_of(const Alert& alert) {
 }
 
 // Returns a text such as " shop, blog: status 503; wiki: timeout", for muster's own alerts only.
+std::string workloads_down_with_node(const Notification& notification) {
+  std::vector<std::string> names;
+  for (const NotifiedAlert& one : notification.alerts) {
+    if (one.firing && text_in(one.alert.labels, "alertname") == "WorkloadDown")
+      names.emplace_back(subject_of(one.alert));
+  }
+  if (names.empty() ||
+      text_in(leading_alert(notification).alert.labels, "alertname") != "NodeFailed")
+    return "";
+  return "; down: " + first_of(names, 3, ", ");
+}
+
 // `named` holds the labels that are already in the title.
 std::string subjects_and_causes(const Notification& notification, const Labels& named) {
   constexpr std::size_t kNamedMax = 3;
@@ -157,7 +169,8 @@ std::string title_of(const Notification& notification) {
   for (const auto& [name, value] : notification.group_labels) {
     if (name != "alertname" && (name != kIncident || shared.contains(kIncident))) add(name, value);
   }
-  return on_one_line(title + subjects_and_causes(notification, named));
+  return on_one_line(title + subjects_and_causes(notification, named) +
+                     workloads_down_with_node(notification));
 }
 
 std::string body_of(const Notification& notification) {

@@ -37,6 +37,24 @@ bool leaves_outage_open(const CheckRecord& record, const CheckChange& change, Wa
       change.votes, [](const CheckVote& vote) { return vote.failing_since != WallTime{}; });
 }
 
+void add_outage(CheckRecord& record, UptimeHistory& history, TimeSpan outage) {
+  history.add_outage(outage.from, outage.until, record.planned);
+  record.outages.push_back(outage);
+  if (record.outages.size() > kCheckOutagesMax) record.outages.erase(record.outages.begin());
+}
+
+void add_past(CheckRecord& record, const CheckChange& change) {
+  UptimeHistory history{record.first_result_at, record.hours, record.days};
+  if (change.state == CheckState::Failing) {
+    add_outage(record, history, {change.past_from, change.seen_at});
+  } else {
+    history.add(change.past_from, change.seen_at, &Downtime::unknown_ms);
+  }
+  record.hours = std::move(history.hours);
+  record.days = std::move(history.days);
+  record.since = record.seen_at = change.seen_at;
+}
+
 // The failed runs of a new outage may already have caused a warning.
 WallTime earliest_outage_start(const CheckRecord& record) {
   if (record.state != CheckState::Warning) return record.since;
@@ -154,6 +172,7 @@ const CheckVote* vote_of(const std::vector<CheckVote>& votes, const NodeName& no
 }
 
 void apply_change(CheckRecord& record, const CheckChange& change, WallTime at) {
+  if (change.past_from != WallTime{}) return add_past(record, change);
   const std::optional<WallTime> was_down = outage_start(record);
   const bool is_down =
       change.state == CheckState::Failing || (was_down && leaves_outage_open(record, change, at));
@@ -168,9 +187,7 @@ void apply_change(CheckRecord& record, const CheckChange& change, WallTime at) {
   if (was_down && !is_down) {
     const WallTime end =
         between(start, std::min(began, condition_of(record, at).unconfirmed_since.value_or(at)));
-    history.add_outage(start, end, record.planned);
-    record.outages.push_back({start, end});
-    if (record.outages.size() > kCheckOutagesMax) record.outages.erase(record.outages.begin());
+    add_outage(record, history, {start, end});
     record.since = at;
   } else if (!was_down && is_new_state) {
     if (is_down) start = between(earliest_outage_start(record), began);

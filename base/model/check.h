@@ -243,10 +243,20 @@ struct ActionAttempt {
   WallTime at{};
   bool operator==(const ActionAttempt&) const = default;
 };
+inline constexpr std::size_t kHoursOfRuns = 24;
+struct HourOfRuns {
+  WallTime from{};
+  std::uint32_t all = 0;
+  std::uint32_t good = 0;
+  bool operator==(const HourOfRuns&) const = default;
+};
 struct StoredCheck {  // stored on the node that runs the check
   CheckOrder order;
   std::vector<ActionAttempt> attempts{};
-  bool has_passed = false;  // on this node; since 0.13
+  // These three exist since 0.13.
+  bool has_passed = false;  // on this node
+  std::vector<HourOfRuns> runs{};
+  TimeSpans unreported{};  // as in CheckReport
   bool operator==(const StoredCheck&) const = default;
 };
 
@@ -276,6 +286,9 @@ struct CheckReport {
   std::uint32_t good_runs = 0;  // those of `runs` that did not fail
   // How long before this report the first of the runs began that led to `state`; since 0.12.
   Duration age{};
+  // The failures that ended while the node had no coordinator, by its clock; since 0.13.
+  TimeSpans unreported{};
+  WallTime running_since{};  // this agent's first run of the check, likewise
   bool operator==(const CheckReport&) const = default;
 };
 // agent to coordinator: state changes immediately, the rest every few seconds

@@ -42,6 +42,9 @@ struct CheckChange {  // the members have the same meaning as in CheckRecord
   // These two exist since 0.12, and are ignored at a lower state version.
   WallTime began_at{};  // the first of the runs that led to `state`; 0: now
   WallTime seen_at{};
+  // If set, the change only adds the time from then until `seen_at` to the history: as an outage if
+  // `state` is Failing, and else as unknown. Since 0.13.
+  WallTime past_from{};
   bool operator==(const CheckChange&) const = default;
 };
 struct ChangeChecks {  // proposed by the coordinator

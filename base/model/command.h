@@ -30,6 +30,7 @@ struct CoordinatorElected {  // the first command of every coordinator
   std::uint64_t term = 0;
   std::string why;
   bool handed_over = false;  // its predecessor asked it to take over
+  Duration leaderless{};     // before it, if that was long enough for a lost quorum; since 0.13
   bool operator==(const CoordinatorElected&) const = default;
 };
 struct NodeUp {  // registered, or back

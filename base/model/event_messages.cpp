@@ -10,6 +10,7 @@ constexpr EventMessage kMessages[] = {
     // Nodes and masters
     {"coordinator-elected",
      "{node} is coordinator in term {term}[, after {previous}][ ({reason})]"},
+    {"quorum-lost", "the masters had no quorum for {duration}"},
     {"node-up", "{node} joined at {address}, version {version}"},
     {"node-up.returned", "{node} is back at {address}, version {version}"},
     {"node-suspected", "{reason}"},
@@ -153,6 +154,7 @@ constexpr EventMessage kMessages[] = {
     {"check-applied", "check {name} was created{actor}"},
     {"check-applied.changed", "check {name} was updated{actor}"},
     {"check-deleted", "check {name} was deleted{actor}"},
+    {"check-outage", "check {name} failed for {duration} while there was no coordinator"},
     {"check-passing", "check {name} is passing[: {reason}]"},
     {"check-passing.node", "check {name} is passing on {node}"},
     {"check-warning", "check {name} has a warning[: {reason}]"},

@@ -225,13 +225,16 @@ struct Assignment {
   WallTime stopped_serving_at{};  // likewise: if that was without a coordinator, and still holds
   std::uint64_t spec_digest = 0;  // likewise: RunningInstance::spec_digest
   bool owes_release = false;      // likewise: onRelease is owed, and awaited
-  // These six: since 0.13.
+  // The rest: since 0.13.
   StartPermit permit = StartPermit::NotNeeded;  // Placement::permit
   bool is_release_waived = false;               // Placement::is_release_waived
   ImageBuilds image_builds{};                   // of its revision
   bool owes_demote = false;                     // only as an agent stores it
   std::uint32_t broken_starts = 0;              // likewise: in a row, by its liveness probe
   Fencing fencing{};                            // Placement::fencing
+  // Only as an agent stores it: the history of InstanceStatus, until a coordinator has it.
+  WallTime first_served_at{};
+  std::vector<Outage> gaps{};
   bool operator==(const Assignment&) const = default;
 };
 struct RemovedAssignment {

@@ -101,11 +101,18 @@ MESSAGE(CheckOrders,
 
 MESSAGE(ActionAttempt, "action_attempt", field(1, "at_ms", &T::at));
 
+MESSAGE(HourOfRuns,
+        "hour_of_runs",
+        field(1, "from_ms", &T::from),
+        field(2, "all", &T::all),
+        field(3, "good", &T::good));
 MESSAGE(StoredCheck,
         "stored_check",
         field(1, "order", &T::order, Required{}),
         list(2, "attempts", &T::attempts, kTextsMax),
-        field(3, "has_passed", &T::has_passed));
+        field(3, "has_passed", &T::has_passed),
+        list(4, "runs", &T::runs, kHoursOfRuns),
+        list(5, "unreported", &T::unreported, kCheckOutagesMax));
 
 MESSAGE(CheckReport,
         "check_report",
@@ -120,7 +127,9 @@ MESSAGE(CheckReport,
         field(9, "recent", &T::recent, Text{kCheckMessageBytesMax}),
         field(10, "runs", &T::runs),
         field(11, "good_runs", &T::good_runs),
-        field(12, "age_ns", &T::age));
+        field(12, "age_ns", &T::age),
+        list(13, "unreported", &T::unreported, kCheckOutagesMax),
+        field(14, "running_since_ms", &T::running_since));
 
 MESSAGE(CheckReports, "check_reports", list(1, "items", &T::items, kChecksAtOnceMax));
 

@@ -17,7 +17,8 @@ MESSAGE(CoordinatorElected,
         field(1, "node", &T::node, Name{}),
         field(2, "term", &T::term),
         field(3, "why", &T::why, Text{kTextBytesMax}),
-        field(4, "handed_over", &T::handed_over));
+        field(4, "handed_over", &T::handed_over),
+        field(5, "leaderless_ns", &T::leaderless));
 MESSAGE(NodeUp, "node_up", field(1, "info", &T::info, Required{}));
 MESSAGE(NodeSuspected,
         "node_suspected",
@@ -177,7 +178,8 @@ MESSAGE(CheckChange,
         field(4, "reason", &T::reason, kCheckMessage),
         list(5, "votes", &T::votes, kCheckVotesMax),
         field(6, "began_at_ms", &T::began_at),
-        field(7, "seen_at_ms", &T::seen_at));
+        field(7, "seen_at_ms", &T::seen_at),
+        field(8, "past_from_ms", &T::past_from));
 MESSAGE(ChangeChecks, "change_checks", list(1, "changes", &T::changes, kChecksAtOnceMax));
 
 MESSAGE(RegisterService,

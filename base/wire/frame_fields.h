@@ -179,7 +179,9 @@ MESSAGE(rpc::Assignment,
         list(25, "image_builds", &T::image_builds, kImageBuildsMax),
         field(26, "owes_demote", &T::owes_demote),
         field(27, "broken_starts", &T::broken_starts),
-        field(28, "fencing", &T::fencing, Optional{}));
+        field(28, "fencing", &T::fencing, Optional{}),
+        field(29, "first_served_at_ms", &T::first_served_at),
+        list(30, "gaps", &T::gaps, kGapsMax));
 
 // An assignment as an agent stores it. The format version is passed in place of a key (kKey).
 struct StoredAssignment {};

@@ -17,7 +17,8 @@ MESSAGE(RequestCounts,
         field(4, "failed_connections", &T::failed_connections),
         field(5, "overdue", &T::overdue),
         field(6, "response_ms", &T::response_ms),
-        field(7, "abandoned", &T::abandoned));
+        field(7, "abandoned", &T::abandoned),
+        field(8, "resent", &T::resent));
 MESSAGE(EndpointCounts,
         "endpoint_counts",
         field(1, "workload", &T::workload, Text{kLabelBytesMax}),

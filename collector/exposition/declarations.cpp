@@ -209,6 +209,10 @@ const std::vector<Declaration> kDeclarations{
      kFailoverBuckets},
 
     // Alerts.
+    {Gauge,
+     "muster_problem",
+     {"kind", "subject", "severity"},
+     "1 for each problem that muster notifies a person of, after its delays and muting."},
     {Gauge, "muster_alerts_firing", {}, "Alerts that fire now."},
     {Counter,
      "muster_alerts_notifications_total",

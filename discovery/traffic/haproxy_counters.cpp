@@ -75,8 +75,8 @@ std::uint64_t responses_in(const Row& row) {
 
 RequestCounts totals_in(const Row& row) {
   RequestCounts totals{.requests = row.number(kSessions)};
-  totals.failed_connections =
-      row.number(kConnectErrors) + row.number(kRetries) + row.number(kRedispatches);
+  totals.resent = row.number(kRetries) + row.number(kRedispatches);
+  totals.failed_connections = row.number(kConnectErrors) + totals.resent;
   if (row.text(kFirstStatusClass).empty()) return totals;
   totals.answers = responses_in(row) + row.number(kResponseErrors);
   totals.errors = row.number(kStatus5xx) + row.number(kResponseErrors);
@@ -116,6 +116,12 @@ std::vector<std::string> HaproxyCounters::commands_after(
     std::string_view backends, const std::function<bool(std::string_view)>& wanted) {
   std::vector<std::string> commands;
   for_each_row(backends, [&](const Row& row) {
+    if (row.text(kBackend).starts_with("resend_")) {
+      const std::uint64_t total = row.number(kRetries) + row.number(kRedispatches);
+      const std::uint64_t before =
+          std::exchange(backends_[std::string(row.text(kBackend))].resends, total);
+      resends_[1] += total < before ? total : total - before;
+    }
     if (row.number(kSessions) == 0 || !wanted(row.text(kBackend))) return;
     Backend& backend = backends_[std::string(row.text(kBackend))];
     const bool has_new =
@@ -150,8 +156,23 @@ void HaproxyCounters::add_time(Server& server, std::uint64_t responses, double m
   server.unreported_ms -= static_cast<double>(counts.response_ms);
 }
 
+// HAProxy counts resent requests for all services together. Each follows a broken response.
+void HaproxyCounters::share_resends(const BrokenResponses& broken) {
+  std::uint64_t unshared = 0;
+  for (const auto& [counts, number] : broken) unshared += number;
+  std::uint64_t left = std::min(resends_[0] + resends_[1], unshared);
+  resends_ = {std::min(resends_[1], resends_[0] + resends_[1] - left), 0};
+  for (const auto& [counts, number] : broken) {
+    const std::uint64_t share = left * number / unshared;
+    counts->resent += share;
+    left -= share;
+    unshared -= number;
+  }
+}
+
 std::map<std::string, HaproxyCounters::OfServers> HaproxyCounters::take(std::string_view servers) {
   std::map<std::string, OfServers> by_backend;
+  BrokenResponses broken;
   for_each_row(servers, [&](const Row& row) {
     const RequestCounts totals = totals_in(row);
     if (totals == RequestCounts{}) return;
@@ -160,11 +181,13 @@ std::map<std::string, HaproxyCounters::OfServers> HaproxyCounters::take(std::str
     Server& server = servers_[backend + "/" + name];
     const RequestCounts& before = server.totals;
     if (totals.requests < before.requests || totals.answers < before.answers ||
-        totals.errors < before.errors || totals.failed_connections < before.failed_connections)
+        totals.errors < before.errors || totals.failed_connections < before.failed_connections ||
+        totals.resent < before.resent)
       server = {};  // the counters were cleared externally
     RequestCounts counts{totals.requests - before.requests, totals.answers - before.answers,
                          totals.errors - before.errors,
                          totals.failed_connections - before.failed_connections};
+    counts.resent = totals.resent - before.resent;
     const bool is_http = !row.text(kFirstStatusClass).empty();
     if (is_http) {
       // HAProxy counts a response twice if it follows a 1xx response, or is cut short.
@@ -176,9 +199,13 @@ std::map<std::string, HaproxyCounters::OfServers> HaproxyCounters::take(std::str
     }
     server.totals = totals;
     server.open = is_http ? row.number(kOpenSessions) : 0;
-    if (counts != RequestCounts{} || server.open != 0)
-      by_backend[backend][name] = {counts, server.open};
+    const std::uint64_t broken_before = std::exchange(server.broken, row.number(kResponseErrors));
+    if (counts == RequestCounts{} && server.open == 0) return;
+    ServerCounts& kept = by_backend[backend][name] = {counts, server.open};
+    if (server.broken > broken_before)
+      broken.emplace_back(&kept.counts, server.broken - broken_before);
   });
+  share_resends(broken);
   return by_backend;
 }
 

@@ -47,9 +47,11 @@ class HaproxyCounters {
   struct Backend {
     std::uint64_t sessions = 0;
     int readings_due = 0;
+    std::uint64_t resends = 0;
   };
   struct Server {
     RequestCounts totals;
+    std::uint64_t broken = 0;  // responses that were missing or cut short
     std::uint64_t open = 0;
     // TCP: total connection attempts at the last two readings
     std::array<std::uint64_t, 2> earlier_attempts{};
@@ -58,12 +60,16 @@ class HaproxyCounters {
     double mean_ms = 0;             // the mean that HAProxy reports
     double unreported_ms = 0;  // negative if HAProxy's rounding has caused too much to be reported
   };
+  using BrokenResponses = std::vector<std::pair<RequestCounts*, std::uint64_t>>;
+  void share_resends(const BrokenResponses& broken);
   static void complete_tcp(Server& server, const RequestCounts& totals, RequestCounts& counts);
   static void add_time(Server& server, std::uint64_t responses, double mean_ms,
                        RequestCounts& counts);
 
   std::map<std::string, Backend, std::less<>> backends_;
   std::map<std::string, Server> servers_;
+  // Resent requests that no server accounts for yet: from the reading before, and from this one.
+  std::array<std::uint64_t, 2> resends_{};
 };
 
 }  // namespace muster::discovery

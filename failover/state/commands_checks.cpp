@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/quantity.h"
 #include "failover/state/applying.h"
 #include "failover/state/check_relations.h"
 #include "failover/state/commands_silences.h"
@@ -29,6 +30,13 @@ CheckChange without_times(CheckChange change) {
 
 void change_check(Applying& applying, CheckRecord& record, const CheckChange& change) {
   const EventSubject subject{"check", change.name};
+  if (change.past_from != WallTime{}) {
+    if (change.state == CheckState::Failing)
+      applying.events().add("check-outage", subject,
+                            {{"duration", duration_text(std::chrono::round<std::chrono::seconds>(
+                                              change.seen_at - change.past_from))}});
+    return apply_change(record, change, applying.at());
+  }
   // A new check that passes gets no event, because thousands may be applied at once.
   const CheckState before = record.has_result() ? record.state : CheckState::Passing;
   const bool per_node = is_per_node(record.spec);

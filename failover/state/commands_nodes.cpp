@@ -43,6 +43,8 @@ Applying::Said Applying::operator()(const CoordinatorElected& c) {
   const std::string before = state_.coordinator;
   state_.coordinator = c.node;
   state_.term = c.term;
+  if (state_.version >= kRelease0_13 && !before.empty() && c.leaderless > Duration{0})
+    events_.add("quorum-lost", {}, {{"duration", duration_text(c.leaderless)}});
   return events_.announce("coordinator-elected", {"node", c.node},
                           {{"term", std::to_string(c.term)},
                            {"previous", before != c.node ? before : ""},

@@ -23,6 +23,7 @@ RequestFailures FailureWatch::conclude(const RequestTally& rates, Instant now) {
   constexpr const TrafficRules::Alerts& kRules = kTrafficRules.alerts;
   const RequestTally interval = std::exchange(interval_, {});
   const Instant began = std::exchange(interval_began_, kNever);
+  if (interval.failure_share() >= kRules.error_share / 2) erred_at_ = now;
   if (most_fail(interval)) {
     first_failure_ = std::min(first_failure_, began);
     failed_at_ = now;
@@ -35,12 +36,12 @@ RequestFailures FailureWatch::conclude(const RequestTally& rates, Instant now) {
   const bool has_errors = rates.failure_share() >= threshold_factor * kRules.error_share &&
                           rates.failures() >= threshold_factor * kRules.errors_per_second_min;
   errors_since_ = has_errors ? std::min(errors_since_, now) : kNever;
-  are_lasting_ = has_errors && now >= errors_since_ + kRules.failing_for;
+  // The rates outlast a short burst of failures, so only a new failure shows that they last.
+  are_lasting_ = has_errors && erred_at_ >= errors_since_ + kRules.failing_for;
   // Without new requests the failed share stays the same, so the rate counts too.
   const bool fails = has_errors && most_fail(rates);
   if (!fails && (first_success_ != kNever || now >= failed_at_ + kRules.failing_for))
     first_failure_ = kNever;
-  // The rates also outlast a short burst of failures, which is no evidence of an outage.
   const bool is_outage = fails && are_lasting_ && failed_at_ >= errors_since_ + kRules.failing_for;
   return {are_lasting_, is_outage ? first_failure_ : kNever, failed_at_,
           fails ? kNever : first_success_, served_at_};

@@ -26,6 +26,7 @@ class FailureWatch {
   RequestTally interval_;
   Instant interval_began_ = kNever;  // with its first report
   Instant errors_since_ = kNever;
+  Instant erred_at_ = Instant::min();  // the last interval with more than stray failures
   bool are_lasting_ = false;
   Instant first_failure_ = kNever;
   Instant failed_at_ = Instant::min();

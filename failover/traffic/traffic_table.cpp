@@ -26,9 +26,10 @@ void TrafficTable::on_report(const ClusterState& state, const NodeName& balancer
       continue;
     const RequestTally requests = RequestTally::of(row.counts);
     WorkloadTraffic& workload = entry_of(row.workload, now);
-    workload.total.add(requests, now);
-    workload.failures.add(requests, now);
-    workload.step += requests;
+    const RequestTally of_clients = RequestTally::of_clients(row.counts);
+    workload.total.add(of_clients, now);
+    workload.failures.add(of_clients, now);
+    workload.step += of_clients;
     workload.balancers.try_emplace(balancer, kRules.usual_memory).first->second.add(requests, now);
     if (row.counts.answers != 0) {
       workload.answered_at = now;

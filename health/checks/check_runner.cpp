@@ -4,7 +4,7 @@
 
 #include "base/problem.h"
 #include "base/quantity.h"
-#include "base/secret_filter.h"
+#include "base/serving/check_message.h"
 
 namespace muster::health {
 namespace {
@@ -34,6 +34,7 @@ constexpr Duration kAwaitOrders = std::chrono::minutes(1);
 // keeps the cost per second bounded.
 constexpr Duration kSaveAfter = milliseconds(100);
 constexpr Duration kSaveDelayPerCheck = std::chrono::microseconds(500);
+constexpr Duration kSaveRunsAfter = std::chrono::minutes(5);
 
 std::size_t rank_of(CheckState state) { return static_cast<std::size_t>(state); }
 
@@ -63,35 +64,11 @@ CheckState kind_of_run(CheckState state) {
 
 }  // namespace
 
-std::string check_message(std::string_view text) {
-  std::size_t end = std::min(text.size(), kCheckMessageBytesMax);
-  // Cut before a character, which has at most three continuation bytes.
-  for (int i = 0; i < 3 && end < text.size() && (text[end] & 0xc0) == 0x80; ++i) --end;
-  text = text.substr(0, end);
-  std::string line;
-  while (!text.empty()) {
-    const std::size_t good = utf8_length(text);
-    line.append(text.substr(0, good)).append(good < text.size() ? "?" : "");
-    text.remove_prefix(std::min(good + 1, text.size()));
-  }
-  for (char& c : line) {
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = c == '\t' ? ' ' : '?';
-  }
-  return line;
-}
-
-std::string redacted_check_message(const std::string& text,
-                                   const std::map<std::string, std::string>& secrets) {
-  std::vector<std::string_view> values;
-  values.reserve(secrets.size());
-  for (const auto& [name, value] : secrets) values.emplace_back(value);
-  return check_message(hide_secrets(text, values));
-}
-
 void CheckRunner::restore(std::vector<StoredCheck> stored, Instant now) {
   for (StoredCheck& one : stored) {
     SavedCheck saved{std::make_shared<const CheckOrder>(std::move(one.order)),
-                     std::move(one.attempts), one.has_passed};
+                     std::move(one.attempts), one.has_passed, std::move(one.runs),
+                     std::move(one.unreported)};
     restored_.insert(saved.order->spec.name);
     saved_.put(saved.order->spec.name, saved);
     run_restored_at_ = now + kAwaitCoordinator;
@@ -120,6 +97,13 @@ void CheckRunner::save_soon(Instant now) {
   ++changes_;
   save_at_ = std::min(
       save_at_, now + kSaveAfter + kSaveDelayPerCheck * static_cast<Duration::rep>(saved_.size()));
+}
+
+void CheckRunner::save_history(const Check& check, Instant now) {
+  SavedCheck& saved = *saved_.edit(check.order->spec.name);
+  saved.runs = check.runs;
+  saved.unreported = check.report.unreported;
+  save_soon(now);
 }
 
 void CheckRunner::save() {
@@ -172,13 +156,18 @@ void CheckRunner::put(const CheckOrder& order, Instant now) {
     fresh.first_failure_at = check.first_failure_at;
     fresh.streak = check.streak;
     fresh.last_failure = std::move(check.last_failure);
-    fresh.counts = check.counts;
     fresh.report.recent = std::move(check.report.recent);
+    fresh.report.running_since = check.report.running_since;
+  }
+  if (const auto saved = saved_.find(order.spec.name);
+      saved != saved_.end() && target_of(saved->second.order->spec.probe) == target_of(probe)) {
+    fresh.runs = check.order ? std::move(check.runs) : saved->second.runs;
+    fresh.report.unreported = saved->second.unreported;
   }
   check = std::move(fresh);
   if (!saved_.contains(order.spec.name)) saved_.put(order.spec.name, {});
   saved_.edit(order.spec.name)->order = check.order;
-  save_soon(now);
+  save_history(check, now);
   last_runs_.erase(order.spec.name);
   if (is_ttl(order.spec)) return schedule(check, now + probe.period);
   // Programs run for seconds, so kBetweenFirstRuns is too short to spread them. Each exec check
@@ -198,12 +187,14 @@ void CheckRunner::schedule(Check& check, Instant due) {
 }
 
 void CheckRunner::on_registered(Instant now) {
+  registered_at_ = now;
   run_restored_at_ = kNever;
   if (!restored_.empty()) drop_restored_at_ = now + kAwaitOrders;
   for (auto& [name, check] : checks_) report(check, now);
 }
 
 void CheckRunner::on_coordinator_lost(Instant now) {
+  registered_at_ = kNever;
   if (std::exchange(drop_restored_at_, kNever) != kNever)
     run_restored_at_ = now + kAwaitCoordinator;
 }
@@ -308,8 +299,9 @@ void CheckRunner::apply_result(Check& check, ProbeResult result, Instant now) {
                       reported.decided && reported.state != CheckState::Passing);
   result.message = redacted_check_message(result.message, check.order->secrets);
   record_run(check, result, now);
+  const bool has_failed = reported.decided && reported.state == CheckState::Failing;
   const bool changed = advance_state(check, result.state);
-  if (changed) check.state_since = start_of_state(check, now);
+  if (changed) note_change(check, has_failed, now);
   if (check.intermittent.is_active() && reported.state == check.intermittent.level()) {
     reported.message = check_message("many recent runs failed: " + check.last_failure);
   } else if (changed || !reported.decided || result.state == reported.state) {
@@ -333,18 +325,35 @@ void CheckRunner::apply_result(Check& check, ProbeResult result, Instant now) {
                   reported.decided ? std::optional(reported.state) : std::nullopt});
 }
 
-void CheckRunner::record_run(Check& check, const ProbeResult& result, Instant now) const {
+void CheckRunner::note_change(Check& check, bool has_failed, Instant now) {
+  const Instant before = std::exchange(check.state_since, start_of_state(check, now));
+  if (!is_user_check(check.order->spec)) return;
+  TimeSpans& unreported = check.report.unreported;
+  if (has_failed && registered_at_ == kNever) {
+    if (unreported.size() == kCheckOutagesMax) unreported.erase(unreported.begin());
+    unreported.push_back({wall_.wall_at(before), wall_.wall_at(check.state_since)});
+  }
+  if (has_failed || check.report.state == CheckState::Failing) save_history(check, now);
+}
+
+void CheckRunner::record_run(Check& check, const ProbeResult& result, Instant now) {
   const CheckSpec& spec = check.order->spec;
   append_run(check.report.recent, {result.state, result.took});
+  if (check.report.running_since == WallTime{}) check.report.running_since = wall_.wall_at(now);
   if (check.streak.kind != kind_of_run(result.state))
     check.streak = {kind_of_run(result.state), now - result.took};
   if (result.state == CheckState::Unknown) return;
   const bool failed = result.state == CheckState::Failing;
-  check.counts.add(!failed, now);
-  const RunCounts::Count total = check.counts.total();
+  const HourOfRuns total = count_run(check.runs, !failed, wall_.wall_at(now));
   check.report.runs = total.all;
   check.report.good_runs = total.good;
   if (!is_user_check(spec)) return;
+  if (registered_at_ < now - kAwaitOrders) check.report.unreported.clear();
+  // The first run of an hour stores the hour before it, together with those of the other checks.
+  if (check.runs.size() > 1 && check.runs.back().all == 1) {
+    saved_.edit(spec.name)->runs = check.runs;
+    save_at_ = std::min(save_at_, now + kSaveRunsAfter);
+  }
   if (is_within(check.order->planned, wall_.wall_at(now))) {
     check.intermittent = {};  // failures during planned downtime must not affect the state after it
     return;

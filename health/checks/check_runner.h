@@ -41,6 +41,8 @@ struct SavedCheck {
   SharedOrder order;
   std::vector<ActionAttempt> attempts{};  // the attempts within the action's interval
   bool has_passed = false;                // on this node
+  std::vector<HourOfRuns> runs{};
+  TimeSpans unreported{};  // as in CheckReport
 };
 using SavedChecks = CowMap<std::string, SavedCheck>;  // by check name
 // Replaces the stored checks, which the agent loads after a restart. It has no answer, and precedes
@@ -68,12 +70,6 @@ struct LastRun {
   std::optional<CheckState> state{};  // the state derived from all results so far
 };
 using LastRuns = CowMap<std::string, LastRun>;  // by check name
-
-// Converts untrusted text to one line of at most kCheckMessageBytesMax bytes of UTF-8.
-[[nodiscard]] std::string check_message(std::string_view text);
-// Like check_message(), but also hides the secrets that the check was given.
-[[nodiscard]] std::string redacted_check_message(const std::string& text,
-                                                 const std::map<std::string, std::string>& secrets);
 
 class CheckRunner {
  public:
@@ -135,7 +131,7 @@ class CheckRunner {
     Instant state_since{};       // the first of the runs that led to the state
     std::string last_failure{};  // the message of the last failed run
     QuotedAnswer answer{};
-    RunCounts counts{};
+    std::vector<HourOfRuns> runs{};
     CheckReport report{};  // the name is filled in when the report is sent
     RestartLoop restarts{};
     ActionState action{};
@@ -150,11 +146,13 @@ class CheckRunner {
   void start_queued(RunSlots& slots, Instant now);
   [[nodiscard]] RunSlots& slots_for(ProbeKind kind);
   void apply_result(Check& check, ProbeResult result, Instant now);
-  void record_run(Check& check, const ProbeResult& result, Instant now) const;
+  void record_run(Check& check, const ProbeResult& result, Instant now);
   [[nodiscard]] static Instant start_of_state(const Check& check, Instant now);
   void schedule_retry(Check& check, CheckState seen, Instant now);
   // true if the state changed
   [[nodiscard]] static bool advance_state(Check& check, CheckState seen);
+  void note_change(Check& check, bool has_failed, Instant now);
+  void save_history(const Check& check, Instant now);
   void note_pass(Check& check, Instant now);
   void run_action(Check& check, Instant now);
   void report_action(Check& check, Instant now);
@@ -177,6 +175,7 @@ class CheckRunner {
   std::uint64_t changes_ = 0;
   SavedChecks saved_;  // everything in checks_, plus restored checks that do not run yet
   Instant save_at_ = kNever;
+  Instant registered_at_ = kNever;  // kNever while there is no coordinator
   Instant run_restored_at_ = kNever;
   Instant drop_restored_at_ = kNever;
   std::set<std::string> restored_;  // restored checks that no coordinator has confirmed

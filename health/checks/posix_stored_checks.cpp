@@ -67,7 +67,8 @@ Status save_checks(const CheckFiles& files, const SavedChecks& checks) {
   std::string in_memory;
   for (const auto& [name, saved] : checks) {
     if (!saved.order->secrets.empty()) append_record(in_memory, {*saved.order});
-    StoredCheck without_secrets{*saved.order, saved.attempts, saved.has_passed};
+    StoredCheck without_secrets{*saved.order, saved.attempts, saved.has_passed, saved.runs,
+                                saved.unreported};
     without_secrets.order.secrets.clear();
     append_record(on_disk, without_secrets);
   }

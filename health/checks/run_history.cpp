@@ -49,20 +49,16 @@ bool RestartLoop::add(std::uint32_t count, Instant now) {
   return restarts_.front() != kNever && now - restarts_.front() < kWithin;
 }
 
-void RunCounts::add(bool good, Instant now) {
-  const std::int64_t hour = std::chrono::floor<std::chrono::hours>(now.time_since_epoch()).count();
-  const auto count_of = [&](std::int64_t one) -> Count& {
-    return hours_.at(static_cast<std::size_t>(one) % hours_.size());
-  };
-  for (latest_hour_ = std::max(latest_hour_, hour - std::ssize(hours_)); latest_hour_ < hour;)
-    count_of(++latest_hour_) = {};
-  ++count_of(hour).all;
-  count_of(hour).good += good ? 1 : 0;
-}
-
-RunCounts::Count RunCounts::total() const {
-  Count sum;
-  for (const Count& one : hours_) sum = {sum.all + one.all, sum.good + one.good};
+HourOfRuns count_run(std::vector<HourOfRuns>& hours, bool good, WallTime now) {
+  const WallTime hour = std::chrono::floor<std::chrono::hours>(now);
+  std::erase_if(hours, [&](const HourOfRuns& one) {
+    return one.from > hour || one.from <= hour - std::chrono::hours(kHoursOfRuns);
+  });
+  if (hours.empty() || hours.back().from != hour) hours.push_back({hour});
+  ++hours.back().all;
+  hours.back().good += good ? 1 : 0;
+  HourOfRuns sum{hours.front().from};
+  for (const HourOfRuns& one : hours) sum = {sum.from, sum.all + one.all, sum.good + one.good};
   return sum;
 }
 

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstdint>
+#include <vector>
 
 #include "base/model/check.h"
 
@@ -42,19 +43,7 @@ class RestartLoop {
   std::array<Instant, 3> restarts_{kNever, kNever, kNever};
 };
 
-// Counts the runs of the last 24 hours, in hourly buckets.
-class RunCounts {
- public:
-  struct Count {
-    std::uint32_t all = 0;
-    std::uint32_t good = 0;
-  };
-  void add(bool good, Instant now);
-  [[nodiscard]] Count total() const;
-
- private:
-  std::array<Count, 24> hours_{};
-  std::int64_t latest_hour_ = 0;
-};
+// Adds a run to those of the last 24 hours, and returns their sum.
+HourOfRuns count_run(std::vector<HourOfRuns>& hours, bool good, WallTime now);
 
 }  // namespace muster::health

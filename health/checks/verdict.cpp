@@ -8,6 +8,9 @@
 namespace muster::health {
 namespace {
 
+// An election or the restart of an agent takes less time, and so may the period of a check.
+constexpr std::chrono::seconds kUnseenMin{15};
+
 struct Poll {
   std::vector<CheckVote> votes;   // sorted by node
   std::vector<WallTime> since;    // for each vote: the first of the runs that led to it
@@ -198,6 +201,60 @@ std::optional<CheckChange> judge_check(const CheckRecord& record,
     change = (is_per_node(record.spec) ? by_node : by_quorum)(record, std::move(poll), *change);
   }
   return change && needs_write(record, *change, now, compares_messages) ? change : std::nullopt;
+}
+
+std::vector<CheckChange> unreported_outages(const CheckRecord& record,
+                                            const CheckObservations& observations,
+                                            TimeSpan unwatched, WallTime now) {
+  TimeSpans failures;
+  std::vector<WallTime> passing_since;
+  bool is_complete = true;
+  WallTime seen_from = WallTime::max();
+  each_observation(observations, record.spec.name,
+                   [&](const NodeName&, const CheckObservation& seen) {
+                     if (seen.absent) return;
+                     is_complete = is_complete && seen.report.decided;
+                     failures.append_range(seen.report.unreported);
+                     seen_from = std::min(seen_from, seen.report.running_since);
+                     if (seen.report.state != CheckState::Failing)
+                       passing_since.push_back(seen.since);
+                   });
+  std::vector<CheckChange> changes;
+  if (!is_complete || !record.has_result() || record.state == CheckState::Unknown ||
+      condition_of(record, now).is_down)
+    return changes;
+  WallTime recorded = std::max(unwatched.from, record.seen_at);
+  const auto add = [&](CheckState state, TimeSpan time) {
+    changes.push_back({.name = record.spec.name,
+                       .version = record.version,
+                       .state = state,
+                       .seen_at = time.until,
+                       .past_from = std::max(time.from, recorded)});
+    recorded = time.until;
+  };
+  // A node that has started the check since knows nothing of the time before that.
+  const auto add_unseen_before = [&](WallTime next) {
+    const WallTime until = std::min(seen_from, unwatched.until);
+    if (seen_from != WallTime::max() && until <= next && until - recorded >= kUnseenMin)
+      add(CheckState::Unknown, {recorded, until});
+  };
+  std::ranges::sort(failures, {}, &TimeSpan::from);
+  for (const TimeSpan& one : failures) {
+    const WallTime from = std::max(one.from, unwatched.from);
+    if (from < recorded || one.until <= from || from >= unwatched.until) continue;
+    const WallTime middle = from + (one.until - from) / 2;
+    const auto failing =
+        static_cast<std::size_t>(std::ranges::count_if(failures, [&](const TimeSpan& other) {
+          return other.from <= middle && middle <= other.until;
+        }));
+    const auto passing = static_cast<std::size_t>(
+        std::ranges::count_if(passing_since, [&](WallTime since) { return since < one.from; }));
+    if (!is_per_node(record.spec) && failing < quorum_of(record.spec, failing + passing)) continue;
+    add_unseen_before(from + kUnseenMin);
+    add(CheckState::Failing, one);
+  }
+  add_unseen_before(WallTime::max());
+  return changes;
 }
 
 }  // namespace muster::health

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "base/model/check_commands.h"
 #include "base/time_zone.h"
@@ -19,5 +20,12 @@ namespace muster::health {
                                                      const CheckObservations& observations,
                                                      WallTime now, bool compares_messages = false,
                                                      const Zones& zones = {});
+
+// Returns the changes that record what happened within `unwatched`, a time without a coordinator:
+// first the part in which no node ran the check, then the outages that began and ended in it. The
+// nodes that were running then decide. Empty until all have reported.
+[[nodiscard]] std::vector<CheckChange> unreported_outages(const CheckRecord& record,
+                                                          const CheckObservations& observations,
+                                                          TimeSpan unwatched, WallTime now);
 
 }  // namespace muster::health

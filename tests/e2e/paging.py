@@ -1,6 +1,7 @@
 """Shared code of the tests of what wakes a person. The agents, probes and routes have their default settings."""
 import json
 import pathlib
+import re
 import shutil
 import sys
 import time
@@ -79,6 +80,10 @@ class PagingCase(Configuring, unittest.TestCase):
         events = self.pager.events()
         self.assertLess(events[0].at - began, PAGED_WITHIN, self.evidence())
         self.assertIn(cause, {name for one in events for name in one.subjects}, self.evidence())
+        self.assertEqual(len({body["groupKey"] for _, _, body in self.hook.notifications}), 1, self.evidence())
+        metrics = harness.request(self.cluster.nodes[self.entry].address, "GET", "/metrics").body.decode()
+        self.assertEqual(re.findall(r'^muster_problem{.*severity="(\w+)",subject="\w+ (\w+)"} 1', metrics, re.M),
+                         [("critical", cause)], self.evidence())
         repair()
         self.wait(lambda: not any(sent[-1].failed for sent in self.requests.values()), "the clients' answers", 90)
         self.wait_all_clear()

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "base/problem.h"
+#include "base/serving/check_message.h"
 #include "health/checks/check_runner.h"
 #include "health/probes/nagios.h"
 #include "health/probes/posix_blocking_probes.h"
@@ -22,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const health::ProbeResult& result :
        {asserted, health::read_plugin_result(2, bytes),
         health::judge_dns_reply({.pattern = "10[.].*"}, bytes)}) {
-    const std::string message = health::check_message(result.message);
+    const std::string message = check_message(result.message);
     CHECK(one_line_text(message) && message.size() <= kCheckMessageBytesMax);
     CHECK(result.performance.size() <= health::kPerformanceValuesMax);
     for (const health::PerformanceValue& one : result.performance)

@@ -6,6 +6,7 @@
 #include "base/model/instance_index.h"
 #include "everything.h"
 #include "tests/sim/alerts/alerts_mode.h"
+#include "tests/sim/alerts/page_checker.h"
 #include "tests/sim/config/config_mode.h"
 #include "tests/sim/leases/operations.h"
 #include "tests/sim/placement/healing.h"
@@ -168,6 +169,7 @@ class SeedRun {
   }
 
   SeedReport run() {
+    PageChecker pages(*world_);
     if (options_.mode == Mode::Operations) return run_operations();
     if (options_.mode == Mode::Healing) return run_healing();
     Faults faults(*world_, kinds_, rng_.next());

@@ -207,8 +207,8 @@ void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const Chec
 void CheckDispatch::step(const ClusterState& state, WallTime wall, Instant now) {
   follow_downtimes(wall);
   follow(state);
-  if (began_ == WallTime{}) {
-    began_ = wall;
+  if (unwatched_.until == WallTime{}) {
+    unwatched_ = {wall + unwatched_.from.time_since_epoch(), wall};
     awaits_pings_until_ = now + kAwaitKeptPings;
   }
   if (now >= awaits_pings_until_) {
@@ -266,7 +266,7 @@ void CheckDispatch::add_endpoint_checks(const ClusterState& state, const std::st
 
 bool CheckDispatch::may_have_kept_ping(const CheckRecord& record) const {
   return awaits_pings_until_ != kNever && is_pinged(record.spec) &&
-         std::max(record.pinged_at, record.applied_at) < began_;
+         std::max(record.pinged_at, record.applied_at) < unwatched_.until;
 }
 
 std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, WallTime wall) {
@@ -288,6 +288,14 @@ std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, 
     const auto record = checks_.find(name);
     // A check that is not assigned yet has no observations. It is evaluated when it has some.
     if (record == checks_.end() || to_assign_.contains(record->first)) continue;
+    // The check is judged again when these have changed its record.
+    if (std::vector past =
+            health::unreported_outages(record->second, observations_, unwatched_, wall);
+        !past.empty() && state.version >= kRelease0_13) {
+      past.resize(std::min(past.size(), 2 * kCheckOutagesMax));
+      commands.emplace_back(ChangeChecks{std::move(past)});
+      continue;
+    }
     std::optional<CheckChange> change =
         health::judge_check(record->second, observations_, wall, rewords, options_.zones);
     if (!change) continue;

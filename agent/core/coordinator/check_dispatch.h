@@ -25,6 +25,10 @@ class CheckDispatch {
                 CoordinatorEffects& effects)
       : options_(options), sessions_(sessions), effects_(effects) {}
 
+  // How long there was no coordinator before this term.
+  void set_unwatched(Duration time) {
+    unwatched_.from = WallTime{} - std::chrono::ceil<WallTime::duration>(time);
+  }
   void on_registered() { revisit_all(); }
   void on_reports(StreamId stream, const NodeName& node, const CheckReports& reports,
                   WallTime wall);
@@ -87,8 +91,9 @@ class CheckDispatch {
   std::set<std::pair<WallTime, std::string>> downtime_ends_;  // those after `wall_`
   WallTime wall_{};                                           // when follow_downtimes() last ran
   Instant next_deadline_ = kNever;
-  std::set<std::string> overdue_;         // checks whose services are to be deregistered
-  WallTime began_{};                      // start of this term
+  std::set<std::string> overdue_;  // checks whose services are to be deregistered
+  // The time without a coordinator. It ends at the start of this term, or at 0 until that is known.
+  TimeSpan unwatched_{};
   Instant awaits_pings_until_ = kNever;   // kNever once the wait is over
   std::set<std::string> awaiting_pings_;  // overdue heartbeat checks
   std::map<StreamId, CheckOrders> outbox_;

@@ -6,6 +6,7 @@
 #include "agent/core/coordinator/agent_pacing.h"
 #include "agent/core/coordinator/settings_rollout.h"
 #include "agent/core/state_size.h"
+#include "alerting/rules.h"
 #include "failover/leases/lease.h"
 #include "failover/removal.h"
 #include "identity/clock.h"
@@ -57,7 +58,12 @@ Coordinator::Coordinator(CoordinatorOptions options, NodeName self, std::string 
 
 void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now, bool handed_over) {
   term_.emplace(options_, self_, sessions_, sightings_, effects_, now);
-  term_->announcement = CoordinatorElected{self_, term, why, handed_over};
+  const Duration leaderless =
+      std::chrono::round<std::chrono::seconds>(now - evidence_.watched_until());
+  term_->announcement =
+      CoordinatorElected{self_, term, why, handed_over,
+                         leaderless >= alerting::kLeaderlessFor ? leaderless : Duration{0}};
+  term_->checks.set_unwatched(leaderless);
   dirty_ = true;
   not_before_ = now;
   notes_.clear();

@@ -21,6 +21,7 @@ class OutageEvidence {
                      const Sightings& sightings, Instant now);
   // Until this time, the previous coordinator would have noticed a node failure.
   void set_watched_until(Instant until) { watched_until_ = until; }
+  [[nodiscard]] Instant watched_until() const { return watched_until_; }
   // The result is valid for as long as this object and `sessions` exist.
   [[nodiscard]] OutageFinder::Evidence at(const WallAnchor& clock, Instant term_began,
                                           const AgentSessions& sessions) const;

@@ -5,7 +5,7 @@
 
 #include "alerting/availability_rules.h"
 #include "alerting/builtin_alerts.h"
-#include "alerting/outage_series.h"
+#include "base/health/health.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/serving/serving.h"
@@ -67,7 +67,7 @@ std::optional<Outage> late_first_start(const ClusterState& state, const Workload
   if (alert.source != AlertSource::Cluster) return std::nullopt;
   const std::string cause =
       "it had not served yet: " + std::string(text_in(alert.annotations, "description"));
-  return Outage{alert.starts_at - alerting::kDownFor, {}, shortened(cause)};
+  return Outage{alert.starts_at - kDownFor, {}, shortened(cause)};
 }
 
 }  // namespace

@@ -58,6 +58,30 @@ WallTime FailureRecord::gap_since() const {
   return last.is_open() ? last.from : WallTime{};
 }
 
+void FailureRecord::adopt(Instant started_at, const rpc::Assignment& stored) {
+  adopted_from_ = started_at;
+  if (stored.gaps.empty()) return;
+  status_.first_served_at = stored.first_served_at;
+  failures().gaps = stored.gaps;
+}
+
+// The next agent adopts the gaps with the process. After a reboot it reports only the open one.
+bool FailureRecord::store_in(rpc::Assignment& stored) const {
+  std::vector<Outage> gaps;
+  if (context_.alone_since != kNever && status_.failures && !status_.failures->gaps.empty()) {
+    const Outage& last = status_.failures->gaps.back();
+    if (!stored.gaps.empty() || last.is_open() ||
+        last.until >= context_.wall.wall_at(context_.alone_since))
+      gaps = status_.failures->gaps;
+  }
+  const WallTime stopped_at = gaps.empty() ? WallTime{} : gap_since();
+  if (gaps == stored.gaps && stopped_at == stored.stopped_serving_at) return false;
+  stored.stopped_serving_at = stopped_at;
+  stored.first_served_at = gaps.empty() ? WallTime{} : status_.first_served_at;
+  stored.gaps = std::move(gaps);
+  return true;
+}
+
 void FailureRecord::read_output() {
   context_.effects.emplace_back(ReadOutput{status_.instance, status_.phase == Phase::Done});
 }
@@ -80,7 +104,9 @@ bool FailureRecord::follow(const WorkloadSpec& spec, Instant lease_ends, Instant
   const bool serves = serving_of(spec, status_) == Serving::Yes;
   const bool is_undecided = phase_ == Phase::Running && status_.probe.empty() &&
                             (!has_active(spec) || status_.standing == Standing::Active);
-  if (!serves && !is_undecided) adopted_from_ = kNever;
+  // An adopted instance whose gaps are all closed has served until now.
+  if (!serves && !is_undecided && std::exchange(adopted_from_, kNever) != kNever)
+    serves_ = status_.first_served_at != WallTime{} && gap_since() == WallTime{};
   if (std::exchange(serves_, serves) == serves) return has_failed;
   const Instant failing_since = std::exchange(failing_since_, kNever);
   if (serves) {
@@ -118,6 +144,7 @@ void FailureRecord::close_gap(Instant now) {
     status_.first_served_at = context_.wall.wall_at(std::min(adopted_from_, now));
     return;
   }
+  if (gap_since() == WallTime{}) return;
   Outage& gap = failures().gaps.back();
   gap.until = std::max(context_.wall.wall_at(now), gap.from);
 }

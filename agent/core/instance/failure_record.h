@@ -18,7 +18,9 @@ class FailureRecord {
       : context_(context), status_(status) {}
 
   // Call if the process ran under an earlier agent. It may have served since it was started.
-  void adopt(Instant started_at) { adopted_from_ = started_at; }
+  void adopt(Instant started_at, const rpc::Assignment& stored);
+  // Writes the gaps that no coordinator may know into `stored`. Returns true if that has changed.
+  bool store_in(rpc::Assignment& stored) const;
 
   // Call after each run of a probe. A gap began with the first failed run, whatever opens it.
   void on_failing_since(Instant since) { failing_since_ = since; }
@@ -31,9 +33,9 @@ class FailureRecord {
   // Pre for the next two: secrets have been hidden in the text.
   bool on_failed_probe(const std::string& body, Instant now);
   bool on_output(const std::string& tail);
-  [[nodiscard]] WallTime gap_since() const;  // start of the open gap; 0 if there is none
 
  private:
+  [[nodiscard]] WallTime gap_since() const;  // start of the open gap; 0 if there is none
   void note_failure();
   void open_gap(Instant at, Instant now);
   void close_gap(Instant now);

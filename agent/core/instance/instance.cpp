@@ -26,7 +26,8 @@ Instance::Instance(InstanceContext& context, rpc::Assignment assignment, std::ui
   status_.instance = assignment_.instance;
   status_.restarts = restarts;
   assignment_.address = context_.address;
-  assignment_.stopped_serving_at = {};
+  assignment_.stopped_serving_at = assignment_.first_served_at = {};
+  assignment_.gaps.clear();
   assignment_.owes_release = assignment_.owes_demote = false;
   if (assignment_.spec_digest == 0) assignment_.spec_digest = digest_of(spec());
   assignment_.spec = configuration::with_variables(spec(), variables_of(context_, assignment_));
@@ -48,7 +49,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
   start_time_ = running.start_time;
   if (assignment_.address.empty()) assignment_.address = context_.address;
   started_at_ = now - age;
-  failures_.adopt(started_at_);
+  failures_.adopt(started_at_, assignment_);
   context_.effects.emplace_back(WatchProcess{status_.instance, status_.pid, start_time_,
                                              assignment_.spec, assignment_.index});
   post_start_due_ = running.post_start_due;

@@ -45,10 +45,7 @@ void Instance::record_failures(Instant now) {
   const Instant lease_ends = lease_ ? lease_->term().ends() : Instant::min();
   if (failures_.follow(spec(), lease_ends == Instant::min() ? kNever : lease_ends, now))
     report_failures();
-  // Store when the instance stopped serving, so that the next agent can report it if this node goes
-  // down before a coordinator is back.
-  const WallTime since = context_.alone_since == kNever ? WallTime{} : failures_.gap_since();
-  if (std::exchange(assignment_.stopped_serving_at, since) != since && !over()) save();
+  if (failures_.store_in(assignment_) && !over()) save();
 }
 
 // Updates the instance's queued StatusChanged if there is one. The phase change that caused the

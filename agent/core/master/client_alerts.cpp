@@ -59,15 +59,15 @@ void ClientAlerts::find_outliers(const std::string& workload,
     const auto& [outlier, balancers] = entry;
     named.push_back(outlier->which);
     causes.push_back(outlier->which + ": " + outlier->why + " (load balancer on " +
-                     alerting::first_of(balancers, kNamedMax, ", ") + ")");
+                     first_of(balancers, kNamedMax, ", ") + ")");
   }
   Firing& firing = fire(kTakenOut, workload, wall, now);
   const std::uint64_t first = by_endpoint.begin()->first;
   firing.instance = (first & kNotAnInstance) == 0 ? first : 0;
   firing.alert.annotations = {
-      {"summary", "workload " + workload + ": " + alerting::first_of(named, kNamedMax, ", ") +
+      {"summary", "workload " + workload + ": " + first_of(named, kNamedMax, ", ") +
                       (named.size() == 1 ? " is" : " are") + " taken out"},
-      {"description", alerting::first_of(causes, kNamedMax)}};
+      {"description", first_of(causes, kNamedMax)}};
 }
 
 void ClientAlerts::find_errors(const std::string& workload, const failover::TrafficSummary& summary,
@@ -97,7 +97,7 @@ void ClientAlerts::find_unreachable(const ClusterState& state, const ClientObser
     const auto record = state.workloads.find(workload);
     if (record == state.workloads.end() || seen.serves_clients(record->second.spec, now)) continue;
     fire(kUnreachable, workload, wall, now).alert.annotations = alerting::builtin_texts(
-        "workload " + workload + ": " + all.front(), alerting::first_of(all, kNamedMax),
+        "workload " + workload + ": " + all.front(), first_of(all, kNamedMax),
         "no instance is better, so none is taken out; check the firewall and "
         "the link of the node, or set `service.lossThreshold: off` if the "
         "firewall admits only clients");

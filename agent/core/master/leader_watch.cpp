@@ -25,7 +25,8 @@ bool LeaderWatch::on_leader(MasterId id, const NodeName& name, WallTime wall, In
   if (name.empty() && !name_.empty()) {
     watched_since_ = now;
     leaderless_at_ = std::chrono::floor<std::chrono::seconds>(wall);
-    if (!lost_at_) lost_at_ = now;
+    // A stream that was lost long before has been replaced, or the leader would not have lasted.
+    if (!lost_at_ || now - *lost_at_ > timeout_) lost_at_ = now;
   }
   id_ = id;
   return std::exchange(name_, name) != name;

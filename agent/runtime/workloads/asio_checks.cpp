@@ -8,6 +8,7 @@
 
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
+#include "base/serving/check_message.h"
 #include "health/probes/nagios.h"
 #include "health/probes/quoted_answer.h"
 
@@ -180,7 +181,7 @@ std::vector<health::ProbeResult> run_checks_once(
     const auto& probe = get<health::CheckEnded>(event);
     health::ProbeResult& result = results[probe.run] = probe.result;
     health::QuotedAnswer().add_to(result, secrets);
-    result.message = health::redacted_check_message(result.message, secrets);
+    result.message = redacted_check_message(result.message, secrets);
     ++ended;
   });
   for (std::size_t begun = 0; ended < checks.size();) {

@@ -128,22 +128,23 @@ class Compatibility(AlertingCase):
         self.drain()
         self.assertEqual(len(self.receiver.alerts("Always")), 1, "it came through both nodes")
 
-    def test_each_alertmanager_gets_every_alert_and_its_resolution(self):
+    def test_each_alertmanager_gets_every_unmuted_alert_and_its_resolution(self):
         configuration = {"route": {"receiver": "hook", "group_wait": "0s", "group_interval": "200ms"},
                          "receivers": [self.hook("hook")]}
         (self.files / "url").write_text(self.receiver.root + "/second")
         with Alertmanager(self.files, configuration) as real:
-            self.muster("silence", "add", "Busy")
-            rules = [{"alert": "Busy", "series": "load1", "above": -1, "nodes": ["node=n2"]}]
+            self.muster("silence", "add", "Quiet")
+            rules = [{"alert": name, "series": "load1", "above": -1, "nodes": ["node=n2"]} for name in ("Busy", "Quiet")]
             others = [real.url + "/", {"url": self.receiver.root + "/first"}, {"url_file": f"{self.files}/url"}]
             self.apply(receivers=[{"name": "nobody"}], rules=rules, alertmanagers=others)
-            self.assertEqual(self.wait_alert("Busy")["fingerprint"], self.listed("Busy")[0]["fingerprint"])
+            self.assertEqual(self.wait_alert("Busy")["labels"], self.listed("Busy")[0]["labels"] | {"incident": "Busy"})
             self.assertIn("forwarded", self.muster("alerts", "show", self.listed("Busy")[0]["fingerprint"]))
             ends = json.loads(self.came("/second/api/v2/alerts").body)[0]["endsAt"]
             self.assertTrue(stamp(200) < ends < stamp(241), ends)
             since = time.time()
             self.apply(receivers=[{"name": "nobody"}], alertmanagers=others)
             self.wait_alert("Busy", "resolved", since)
+            self.assertEqual(self.receiver.alerts("Quiet"), [])
 
 
 class WithoutAlertingConfiguration(unittest.TestCase):

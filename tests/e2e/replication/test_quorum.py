@@ -51,9 +51,11 @@ class QuorumLoss(ClusterCase):
         self.assertNotEqual(shown.returncode, 0)
         self.assertIn("quorum", shown.stderr)
         self.assertEqual(shown.stderr.count("\n"), 1, shown.stderr)
-        self.assertEqual(harness.request(node.address, "GET", "/v1/sd/prometheus").status, 503)
+        self.assertEqual(len(cluster.get("/v1/sd/prometheus", survivor)), len(cluster.nodes))
         cluster.wait_for(lambda: self.receiver.alerts("QuorumLost", "firing", since),
                          "the receiver to get QuorumLost", 35, 0.02)
+        cluster.wait_for(lambda: b'muster_problem{kind="quorum-lost",severity="critical",subject="cluster"} 1'
+                         in harness.request(node.address, "GET", "/metrics").body, "the metric of problems")
         self.assertEqual(sorted(cluster.processes("web")), before)
 
         cluster.start(coordinator, *others)
@@ -62,6 +64,7 @@ class QuorumLoss(ClusterCase):
         self.assertNotIn("other", cluster.workloads())
         cluster.wait_for(lambda: self.receiver.alerts("QuorumLost", "resolved", since),
                          "the receiver to get the end of QuorumLost", 20, 0.02)
+        self.assertIn("quorum-lost", [one["kind"] for one in cluster.get("/v1/events")["events"]])
         cluster.apply(cluster.spec("other", replicas=1, port=8081))
         cluster.wait_for(lambda: cluster.settled("other"), "writes to work again", 15, 0.02)
 

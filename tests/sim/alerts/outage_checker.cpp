@@ -33,14 +33,14 @@ std::vector<Outage> joined(const std::vector<Outage>& outages) {
 
 }  // namespace
 
-bool OutageChecker::is_served(const WorkloadSpec& spec) const {
+bool is_served(const World& world, const WorkloadSpec& spec) {
   const std::vector<NodeName> nodes =
-      spec.floating_address ? world_.holders_of(spec.floating_address->ip) : world_.names();
+      spec.floating_address ? world.holders_of(spec.floating_address->ip) : world.names();
   return std::ranges::any_of(nodes, [&](const NodeName& node) {
-    return (!spec.floating_address || world_.has_link(node)) &&
-           std::ranges::any_of(world_.processes_on(node), [&](const auto& entry) {
+    return (!spec.floating_address || world.has_link(node)) &&
+           std::ranges::any_of(world.processes_on(node), [&](const auto& entry) {
              const Process& process = entry.second;
-             return process.workload == spec.name && world_.answers(node, process) &&
+             return process.workload == spec.name && world.answers(node, process) &&
                     (!spec.group || process.promoted);
            });
   });
@@ -55,7 +55,7 @@ void OutageChecker::observe() {
   const WallTime wall = world_.wall_of(world_.names().front());
   for (auto& [name, client] : clients_) {
     const bool was_down = !client.outages.empty() && client.outages.back().is_open();
-    if (is_served(client.spec)) {
+    if (is_served(world_, client.spec)) {
       if (was_down) client.outages.back().until = wall;
       if (client.last_served == kNever) client.first_served = wall;
       client.last_served = world_.now();

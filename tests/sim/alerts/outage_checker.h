@@ -12,6 +12,8 @@
 
 namespace muster::sim {
 
+[[nodiscard]] bool is_served(const World& world, const WorkloadSpec& spec);
+
 class OutageChecker {
  public:
   static constexpr std::chrono::seconds kTolerance{2};
@@ -37,7 +39,6 @@ class OutageChecker {
     Instant since{};
     std::uint64_t after_event = 0;  // the sequence number of the newest event at that time
   };
-  [[nodiscard]] bool is_served(const WorkloadSpec& spec) const;
   [[nodiscard]] bool has_recovered(const ClusterState& state, const Firing& firing) const;
   void check_alerts(const ClusterState& state);
 

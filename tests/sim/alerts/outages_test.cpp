@@ -10,6 +10,7 @@
 
 #include "base/rng.h"
 #include "outage_checker.h"
+#include "page_checker.h"
 
 namespace muster::sim {
 namespace {
@@ -153,6 +154,7 @@ class OutageRun {
   Rng rng_;
   World world_;
   OutageChecker checker_{world_};
+  PageChecker pages_{world_};
   std::set<std::string> unready_;
   std::set<std::string> crashing_;
   std::uint64_t revisions_ = 0;

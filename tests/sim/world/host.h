@@ -82,7 +82,8 @@ using InstanceWrite = std::variant<agent::SaveInstance, agent::ForgetStored>;
 
 struct InstanceDisk {
   std::map<InstanceId, workloads::StoredInstance> durable;
-  std::deque<InstanceWrite> queue;  // one after the other
+  std::deque<InstanceWrite> queue;         // one after the other
+  std::vector<InstanceWrite> unforgotten;  // as in SqliteInstances
   bool busy = false;
 };
 

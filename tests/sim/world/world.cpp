@@ -242,7 +242,8 @@ void World::act(HostId id, Host& host, alerting::Deliver& effect) {
     if (!trace_.on()) break;
     trace_.add(now(), names_[id],
                "-- tells " + effect.notification.receiver + (one.firing ? " +" : " -") +
-                   one.fingerprint + ": " + std::to_string(answer.status));
+                   alerting::group_key(one.alert.labels, "") + " in " +
+                   effect.notification.group_key + ": " + std::to_string(answer.status));
   }
   const bool unrecorded = host.node->master() != nullptr && host.node->master()->is_unwritable();
   if (answer.taken) delivered_.push_back({now(), effect.notification, unrecorded});

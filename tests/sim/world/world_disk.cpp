@@ -114,8 +114,13 @@ void World::end_save(HostId id) {
   host.instances.queue.pop_front();
   host.instances.busy = false;
   begin_save(id);
-  if (!host.disk_full) put(host.instances, write);
   const auto* save = get_if<agent::SaveInstance>(&write);
+  if (save == nullptr && host.disk_full) host.instances.unforgotten.push_back(write);
+  if (save != nullptr && !host.disk_full) {
+    for (const InstanceWrite& one : std::exchange(host.instances.unforgotten, {}))
+      put(host.instances, one);
+  }
+  if (!host.disk_full) put(host.instances, write);
   if (save == nullptr) return;
   note_seen(host, write);
   Status saved;
@@ -135,6 +140,7 @@ void World::crash_disk(HostId id) {
     put(instances, instances.queue.front());
   }
   instances.queue.clear();
+  instances.unforgotten.clear();
   instances.busy = false;
 }
 

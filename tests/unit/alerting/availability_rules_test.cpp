@@ -136,7 +136,7 @@ TEST_F(AvailabilityRulesTest, AFailedMasterIsMissedAfterAMinuteAndAStoppedOneAft
   state.nodes["n2"].state = NodeState::Left;
   state.nodes["n2"].since = now;
   EXPECT_EQ(firing_after(10min - 1s), "");
-  EXPECT_EQ(firing_after(1s), "MasterRedundancyLostNodeLeft");
+  EXPECT_EQ(firing_after(1s), "NodeLeftMasterRedundancyLost");
   state.nodes["n2"].maintenance = Maintenance::Cordoned;
   EXPECT_EQ(firing_after(1s), "MasterRedundancyLost");
   EXPECT_TRUE(alerts.at(0).muted);
@@ -166,6 +166,14 @@ TEST_F(AvailabilityRulesTest, AProbeThatCannotRunAndARollbackRaiseAlerts) {
   state.workloads["web"].roll.why = "it crashed";
   EXPECT_EQ(firing_after(1s), "RolloutReverted");
   EXPECT_EQ(firing_after(1h), "");
+}
+
+TEST_F(AvailabilityRulesTest, AMasterThatCannotWriteItsLogIsMissing) {
+  state.nodes["n2"].since = now - 1h;
+  context.failing_logs = {"n2"};
+  EXPECT_EQ(firing_after(0s), "");
+  EXPECT_EQ(firing_after(59s), "NodeUnhealthy");
+  EXPECT_TRUE(firing_after(2s).contains("MasterRedundancyLost"));
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // Tests how a failing dependency delays the alert of a check.
-#include "alerting/check_dependencies.h"
+#include "base/health/check_dependencies.h"
 
 #include <gtest/gtest.h>
 

@@ -307,5 +307,25 @@ TEST_F(DispatcherTest, ARenewedPostedAlertIsForwardedImmediately) {
   for (const auto echo : {20s, 10s}) EXPECT_EQ(posted_until(echo), "");
 }
 
+TEST_F(DispatcherTest, AMutedAlertIsForwardedOnlyWhenItIsNoLongerMutedOrWasForwardedBefore) {
+  state.nodes["n2"].maintenance = Maintenance::Cordoned;
+  elect_with_alertmanager();
+  node_reports("n2", {"A"});
+  EXPECT_EQ(during(90s), "");
+  state.nodes["n2"].maintenance = Maintenance::None;
+  EXPECT_EQ(during(1s), "+A");
+  state.nodes["n2"].maintenance = Maintenance::Cordoned;
+  EXPECT_EQ(during(1min), "+A") << "or the Alertmanager would resolve it";
+}
+
+TEST_F(DispatcherTest, APlannedElectionIsNotForwardedAfterTheMaintenance) {
+  state.nodes["n2"].maintenance = Maintenance::Draining;
+  cluster = {{{{"alertname", "CoordinatorChanged"}, {"from", "n2"}}, {}, wall()}};
+  elect_with_alertmanager();
+  EXPECT_EQ(during(10s), "");
+  state.nodes["n2"].maintenance = Maintenance::None;
+  EXPECT_EQ(during(10s), "");
+}
+
 }  // namespace
 }  // namespace muster::alerting

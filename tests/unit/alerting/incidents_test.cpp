@@ -204,5 +204,38 @@ TEST_F(IncidentsTest, TheTracesOfPlannedDowntimeRaiseNoAlertAtItsEnd) {
   EXPECT_EQ(state.alerts.size(), 1U);
 }
 
+TEST_F(IncidentsTest, ANodeThatFailsAgainSoonMustStayWellForTwiceAsLong) {
+  const auto fail_for_20_seconds = [&] {
+    fail("n1");
+    fire("NodeFailed", "n1");
+    now += 20s;
+    evaluate();
+    state.nodes["n1"].state = NodeState::Alive;
+    matching.clear();
+    evaluate();
+  };
+  fail_for_20_seconds();
+  EXPECT_TRUE(state.alerts.empty());
+  now += 30s;
+  fail_for_20_seconds();
+  now += 59s;
+  evaluate();
+  EXPECT_EQ(state.alerts.size(), 1U);
+  now += 1s;
+  evaluate();
+  EXPECT_TRUE(state.alerts.empty());
+}
+
+TEST_F(IncidentsTest, AnOutageThatBeginsWellAfterAnotherProblemDoesNotHideInIt) {
+  fail("n3");
+  const std::string node = fire("NodeFailed", "n3");
+  begin_outage("app");
+  const std::string dependent = fire("WorkloadDown", "app");
+  now += 70s;
+  for (const char* name : {"other", "db"}) begin_outage(name);
+  EXPECT_NE(fire("WorkloadDown", "other"), node);
+  EXPECT_NE(fire("WorkloadDown", "db"), dependent);
+}
+
 }  // namespace
 }  // namespace muster::alerting

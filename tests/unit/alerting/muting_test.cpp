@@ -92,5 +92,19 @@ TEST_F(MutingTest, TheAlertsOfAFailedNodeAreMutedByItsNodeFailed) {
   EXPECT_FALSE(of(own).any()) << "somebody else says that of it";
 }
 
+TEST_F(MutingTest, ARebootBelongsToTheOutageBeforeItIfThatHasPaged) {
+  const Alert reboot{.labels = {{"alertname", "NodeRebooted"}, {"node", "n1"}},
+                     .annotations = {},
+                     .starts_at = kNow,
+                     .source = source};
+  const auto after_outage_of = [&](std::chrono::seconds time) {
+    state.nodes["n1"].since = kNow;
+    state.nodes["n1"].setbacks = {{kNow - time, "failed"}};
+    return Muting(state, std::make_shared<AlertingConfig>(), {}, kNow).of(reboot).inhibited_by;
+  };
+  EXPECT_EQ(after_outage_of(std::chrono::seconds(40)), Ids{"node-failed"});
+  EXPECT_EQ(after_outage_of(std::chrono::seconds(5)), Ids{});
+}
+
 }  // namespace
 }  // namespace muster::alerting

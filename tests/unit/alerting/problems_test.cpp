@@ -131,5 +131,14 @@ TEST_F(ProblemsTest, TheSameFaultOnThousandsOfNodesIsOneProblem) {
   EXPECT_EQ(titles(), "the HTTP load balancer does not work on 5000 nodes; ");
 }
 
+TEST_F(ProblemsTest, AnAlertThatIsHeldAfterARecoveryIsOnlyANote) {
+  place("app", "n1", Phase::Ready);
+  const Alert held{
+      {{"alertname", "WorkloadDown"}, {"severity", "critical"}, {"workload", "app"}}, {}, kNow};
+  alerts = {{"id", &held}};
+  EXPECT_EQ(titles(), "workload app has recovered; ");
+  EXPECT_EQ(problems().at(0).severity, Severity::Note);
+}
+
 }  // namespace
 }  // namespace muster::alerting

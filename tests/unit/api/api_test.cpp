@@ -305,7 +305,7 @@ TEST(Api, PrometheusGetsEveryNodeThatDidNotLeaveWithTextLabels) {
 TEST(Api, PrometheusIsNeverToldThatThereIsNobody) {
   Cluster cluster;
   cluster.master.has_leader = false;
-  EXPECT_EQ(cluster.read("/v1/sd/prometheus")->status, 503);
+  EXPECT_EQ(cluster.get("/v1/sd/prometheus").size(), 2U);
   cluster.master.has_leader = true;
   EXPECT_EQ(cluster.read("/v1/sd/prometheus")->status, 200);
   for (const char* name : {"n1", "n2"}) cluster.node(name).state = NodeState::Left;

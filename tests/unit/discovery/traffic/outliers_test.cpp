@@ -241,9 +241,24 @@ TEST(HaproxyCountersTest, CountsAreDifferencesAlsoAfterAReset) {
                                         {60, mean_ms}}))["service_web"]["a"]
         .counts;
   };
-  EXPECT_EQ(take(10, 0, 20), (RequestCounts{11, 10, 0, 1, 0, 200}));
+  EXPECT_EQ(take(10, 0, 20), (RequestCounts{11, 10, 0, 1, 0, 200, 0, 1}));
   EXPECT_EQ(take(15, 5, 30), (RequestCounts{10, 10, 5, 0, 0, 400}));
-  EXPECT_EQ(take(2, 0, 5), (RequestCounts{3, 2, 0, 1, 0, 10}));
+  EXPECT_EQ(take(2, 0, 5), (RequestCounts{3, 2, 0, 1, 0, 10, 0, 1}));
+}
+
+TEST(HaproxyCountersTest, ABrokenResponseThatWasResentIsNoFailureForClients) {
+  HaproxyCounters counters;
+  const auto failures = [&](std::uint64_t broken, std::uint64_t resends) {
+    std::ignore = counters.commands_after(stat_line({{15, resends}}).replace(0, 11, "resend_http"),
+                                          [](std::string_view) { return true; });
+    auto counts = counters.take(stat_line({{7, broken}, {14, broken}, {39, 0}}));
+    return RequestTally::of_clients(counts["service_web"]["a"].counts).failures();
+  };
+  EXPECT_EQ(failures(5, 5), 0);
+  EXPECT_EQ(failures(8, 7), 1);
+  EXPECT_EQ(failures(8, 20), 0);
+  EXPECT_EQ(failures(8, 20), 0);
+  EXPECT_EQ(failures(10, 20), 2) << "resends that no broken response explains do not last";
 }
 
 TEST(HaproxyCountersTest, TheResponseTimeIsRecoveredFromTheSlidingMean) {

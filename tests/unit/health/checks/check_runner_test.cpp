@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/serving/check_message.h"
+
 namespace muster::health {
 namespace {
 
@@ -481,6 +483,17 @@ TEST_F(CheckRunnerTest, ARegisteredCheckWarnsBeforeItFails) {
   EXPECT_EQ(run({Passing, Failing}).state, Passing);
   EXPECT_EQ(run({Failing}).state, Warning);
   EXPECT_EQ(run({Failing}).state, Failing);
+}
+
+TEST_F(CheckRunnerTest, TheRunsOfTheLastDaySurviveARestart) {
+  order();
+  run({Passing, Failing, Failing, Failing, Passing, Passing, Passing});
+  advance(900ms);
+  std::destroy_at(&runner);
+  std::construct_at(&runner, wall)->restore({{{spec, 1}, {}, true, saved.at("shop").runs}}, now);
+  order();
+  const CheckReport report = run({Passing});
+  EXPECT_EQ(report.runs - report.good_runs, 3U);
 }
 
 }  // namespace

@@ -262,5 +262,29 @@ TEST(CheckerChoice, SpreadsOverZonesAndNodesAndReplacesOnlyTheNodeThatIsLost) {
   for (int i = 0; i < 6; ++i) EXPECT_NEAR(load["n" + std::to_string(i)], 100, 35);
 }
 
+TEST_F(VerdictTest, WithoutACoordinatorAnOutageIsRecordedAndTimeThatNoNodeSawIsNoUptime) {
+  const TimeSpan unwatched{at(60min), at(120min)};
+  const auto hand_over = [&](WallTime running_since, const TimeSpans& failures) {
+    record = {.spec = {.name = "shop"}};
+    judge("P");
+    CheckObservations all = observed("P", {at(110min)});
+    CheckReport& report = all.edit(observation_key("shop", "n1"))->report;
+    report.running_since = running_since;
+    report.unreported = failures;
+    for (const CheckChange& one : unreported_outages(record, all, unwatched, at(120min)))
+      apply_change(record, one, at(120min));
+    EXPECT_TRUE(unreported_outages(record, all, unwatched, at(120min)).empty());
+    const UptimeHistory history = history_of(record, at(120min));
+    return history.days.empty() ? Downtime{kMidnight} : history.days.front();
+  };
+  EXPECT_EQ(hand_over(kMidnight, {}), (Downtime{kMidnight}));
+  EXPECT_EQ(hand_over(kMidnight, {{at(100min), at(110min)}}), (Downtime{kMidnight, 600'000, 0}));
+  EXPECT_EQ(hand_over(kMidnight, {{at(70min), at(75min)}, {at(100min), at(110min)}}),
+            (Downtime{kMidnight, 900'000, 0}));
+  EXPECT_EQ(hand_over(at(110min), {{at(5min), at(6min)}, {at(70min), at(80min)}}),
+            (Downtime{kMidnight, 600'000, 1'800'000}));
+  EXPECT_EQ(hand_over(at(110min), {}), (Downtime{kMidnight, 0, 3'000'000}));
+}
+
 }  // namespace
 }  // namespace muster::health

@@ -121,8 +121,10 @@ TEST_F(SupervisorDrivers, ANewMainProcessIsSaved) {
 TEST_F(SupervisorDrivers, AnExitIsSavedSoThatNoAgentAdoptsTheInstance) {
   started_as(Progress::Up);
   ended(100, ProcessExited::Next::Policy);
-  ASSERT_EQ(only<SaveInstance>().size(), 1U);
+  ASSERT_EQ(only<SaveInstance>().size(), 2U);  // the exit, and the gap that no coordinator knows
   EXPECT_EQ(only<SaveInstance>()[0].stored.start_time, 0U);
+  EXPECT_EQ(only<SaveInstance>()[1].stored.assignment.gaps.size(), 1U);
+  saved(1);
   saved(1);
   EXPECT_EQ(phase(), Phase::Backoff);
 }

@@ -1,26 +1,29 @@
-#include "alerting/problems/causes.h"
-
+// Finds the health of a workload.
 #include <algorithm>
 #include <map>
 #include <utility>
 
-#include "alerting/availability_rules.h"
-#include "alerting/rules.h"
+#include "base/health/health.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/model/legacy_texts.h"
 #include "base/model/restart_escalation.h"
 #include "base/policy/data_location.h"
 #include "base/policy/policy.h"
+#include "base/serving/serving.h"
+#include "base/text.h"
 
-namespace muster::alerting {
+namespace muster {
 namespace {
 
-using Kind = WorkloadCause::Kind;
+using Kind = HealthCause;
 
 constexpr std::size_t kReasonsShown = 3;
 // Within this time after a node's failure, missing instances are attributed to that failure.
 constexpr std::chrono::minutes kMovesWithin{5};
+// How long a planned step may leave a workload with too few instances, or with none.
+constexpr std::chrono::seconds kPlannedShortageMax{30};
+constexpr std::chrono::seconds kPlannedOutageMax{15};
 
 // Ordered from the least to the most informative.
 enum class Trouble { None, Starting, Unreachable, ProbeFails, Crashes, CannotStart, GivenUp };
@@ -35,9 +38,9 @@ Trouble trouble_of(const ClusterState& state, const WorkloadSpec& spec, const Pl
   if (status.paused || is_due_to_node(serving_of(state, spec, instance)))
     return Trouble::Unreachable;
   const bool has_crashed = status.failures && !status.failures->last_exit.empty();
-  const RuleOptions rules;
-  const bool loops = has_crashed && instance.setbacks() >= rules.restarts_min &&
-                     std::chrono::abs(now - status.at) < rules.settled_after;
+
+  const bool loops = has_crashed && instance.setbacks() >= kLoopRestartsMin &&
+                     std::chrono::abs(now - status.at) < kLoopSettledAfter;
   if (status.why.starts_with(kUnitWasStopped)) return Trouble::Starting;
   if (status.phase == Phase::Backoff || loops) return Trouble::Crashes;
   if (status.standing == Standing::Unfit) return Trouble::ProbeFails;
@@ -114,29 +117,30 @@ class Diagnosis {
     const std::string& name = record.spec.name;
     if (const auto found = state.unplaceable.find(name); found != state.unplaceable.end()) {
       is_unplaceable_ = true;
-      cause_.obstacle = why_unplaceable(state, record.spec, found->second);
-      obstacle_ = "no node can run it: " + cause_.obstacle;
+      health_.obstacle = why_unplaceable(state, record.spec, found->second);
+      obstacle_ = "no node can run it: " + health_.obstacle;
     } else if (waits != nullptr && waits->contains(name)) {
       obstacle_ = waits->at(name);
     }
   }
 
-  WorkloadCause of_job() &&;
-  WorkloadCause of_service() &&;
+  WorkloadHealth of_job() &&;
+  WorkloadHealth of_service() &&;
 
  private:
   void count(const Placement& instance);
   void quote_worst();
-  WorkloadCause as(Kind kind, const std::string& text);
+  WorkloadHealth as(Kind kind, const std::string& text);
   [[nodiscard]] bool has_own_fault() const;
   [[nodiscard]] bool is_explained_by_loss() const;
+  [[nodiscard]] bool lacks_only_maintained() const;
 
   const ClusterState& state_;
   const WorkloadRecord& record_;
   WallTime now_;
   bool is_unplaceable_ = false;
   std::string obstacle_;  // what the planner waits for
-  WorkloadCause cause_;
+  WorkloadHealth health_;
   const Placement* worst_ = nullptr;
   Trouble trouble_ = Trouble::None;        // the trouble of worst_
   const NodeRecord* lost_with_ = nullptr;  // the most recently failed node that had an instance
@@ -146,20 +150,22 @@ class Diagnosis {
   WallTime changed_at_{};
 };
 
-WorkloadCause Diagnosis::as(Kind kind, const std::string& text) {
-  cause_.kind = kind;
-  cause_.text = shortened(text, 2 * kCauseBytesMax);
-  return std::move(cause_);
+WorkloadHealth Diagnosis::as(Kind kind, const std::string& text) {
+  health_.cause = kind;
+  if (!health_.is_down()) health_.state = HealthState::Degraded;
+  health_.text = shortened(text, 2 * kCauseBytesMax);
+  return std::move(health_);
 }
 
-WorkloadCause Diagnosis::of_job() && {
+WorkloadHealth Diagnosis::of_job() && {
   const auto job = state_.jobs.find(record_.spec.name);
   const JobRun* run = job == state_.jobs.end() ? nullptr : job->second.failing_run();
-  cause_.since = record_.applied_at;
+  health_.since = record_.applied_at;
+  health_.is_expected = is_unplaceable_ && lacks_only_maintained();
   if (is_unplaceable_) return as(Kind::Unplaceable, obstacle_);
   if (run == nullptr) return {};
-  cause_.since = std::max(run->began, run->ended);
-  cause_.instance = run->instance;
+  health_.since = std::max(run->began, run->ended);
+  health_.instance = run->instance;
   return as(Kind::JobFailed, run->failure_text());
 }
 
@@ -178,7 +184,7 @@ void Diagnosis::count(const Placement& instance) {
   if (instance.wanted == Wanted::Run) {
     present_ += instance.lost ? 0 : 1;
     done_ += status.phase == Phase::Done && !status.failed ? 1 : 0;
-    cause_.ready += can_serve(serving) ? 1 : 0;
+    health_.ready += can_serve(serving) ? 1 : 0;
   }
   const Trouble trouble = trouble_of(state_, spec, instance, now_);
   if (trouble <= trouble_) return;
@@ -188,47 +194,52 @@ void Diagnosis::count(const Placement& instance) {
 
 void Diagnosis::quote_worst() {
   const InstanceStatus& status = worst_->status;
-  cause_.instance = worst_->instance;
-  cause_.node = worst_->node;
-  cause_.is_unreachable = trouble_ == Trouble::Unreachable;
+  health_.instance = worst_->instance;
+  health_.node = worst_->node;
+  if (trouble_ == Trouble::Unreachable) health_.parent = {"node", worst_->node};
   if (worst_->was_ready && record_.replicas() == 1 && !record_.spec.on_every_node &&
       !may_end(action_for(record_.spec, Cause::Unready)))
-    cause_.remedy = why_left_alone(record_.spec);
-  cause_.since = std::max(worst_->placed_at, worst_->unready_since);
+    health_.remedy = why_left_alone(record_.spec);
+  health_.since = std::max(worst_->placed_at, worst_->unready_since);
   if (!status.failures || trouble_ < Trouble::ProbeFails || trouble_ == Trouble::CannotStart)
     return;
   const RecentFailures& failures = *status.failures;
-  cause_.output = failures.output;
+  health_.output = failures.output;
   if (!failures.answer.empty())
-    cause_.output.append(cause_.output.empty() ? "" : "\n").append(failures.answer);
+    health_.output.append(health_.output.empty() ? "" : "\n").append(failures.answer);
 }
 
 // A probe that fails while a new instance is starting is not a fault yet.
 bool Diagnosis::has_own_fault() const {
   return worst_ != nullptr && trouble_ == Trouble::ProbeFails &&
          (worst_->status.was_ready || worst_->status.standing == Standing::Unfit ||
-          now_ - cause_.since >= kDownFor);
+          now_ - health_.since >= kDownFor);
 }
 
 bool Diagnosis::is_explained_by_loss() const {
   if (lost_with_ == nullptr || has_own_fault() || trouble_ == Trouble::Unreachable) return false;
   return now_ - lost_with_->since < kMovesWithin ||
-         (present_ < cause_.wanted && !obstacle_.empty()) || present_ == 0;
+         (present_ < health_.wanted && !obstacle_.empty()) || present_ == 0;
 }
 
-WorkloadCause Diagnosis::of_service() && {
+bool Diagnosis::lacks_only_maintained() const {
+  const std::size_t maintained = health_.is_down() ? 0 : nodes_in_maintenance(state_, now_);
+  return maintained != 0 && health_.ready + maintained >= health_.wanted;
+}
+
+WorkloadHealth Diagnosis::of_service() && {
   const WorkloadSpec& spec = record_.spec;
   changed_at_ = record_.applied_at;
   for (const Placement* instance : placements_of(state_, spec.name)) count(*instance);
-  cause_.wanted = !has_instances(spec) ? 0 : spec.on_every_node ? present_ : record_.replicas();
-  cause_.is_down = is_down(state_, record_);
-  cause_.since = changed_at_;
+  health_.wanted = !has_instances(spec) ? 0 : spec.on_every_node ? present_ : record_.replicas();
+  if (is_down(state_, record_)) health_.state = HealthState::Down;
+  health_.since = changed_at_;
   if (worst_ != nullptr) quote_worst();
-  const Outage* outage = cause_.is_down ? open_outage(state_, spec.name) : nullptr;
-  if (outage != nullptr) cause_.since = outage->from;
+  const Outage* outage = health_.is_down() ? open_outage(state_, spec.name) : nullptr;
+  if (outage != nullptr) health_.since = outage->from;
   const std::string instance = worst_ == nullptr ? "" : text_of(state_, spec, *worst_, trouble_);
   if (const WorkloadRollout& roll = record_.roll; roll.pause > Pause::Asked) {
-    cause_.since = roll.progress_at;
+    health_.since = roll.progress_at;
     const bool came_later = outage != nullptr && outage->from > roll.progress_at;
     return as(Kind::RolloutFailed, (came_later ? outage->cause + "; before that, " : "") +
                                        "revision " + std::to_string(record_.revision) + ": " +
@@ -241,58 +252,59 @@ WorkloadCause Diagnosis::of_service() && {
               instance);
   if (trouble_ == Trouble::CannotStart) return as(Kind::CannotStart, instance);
   if (trouble_ == Trouble::Crashes)  // a member is also restarted if its promotion fails
-    return as(spec.group && cause_.is_down ? Kind::NoActive : Kind::Crashing, instance);
-  if (cause_.ready + done_ >= cause_.wanted && !cause_.is_down && !is_unplaceable_) return {};
+    return as(spec.group && health_.is_down() ? Kind::NoActive : Kind::Crashing, instance);
+  if (health_.ready + done_ >= health_.wanted && !health_.is_down() && !is_unplaceable_) return {};
   if (is_explained_by_loss()) {
     const std::string next = obstacle_.empty() ? instance : obstacle_;
-    cause_.node = lost_with_->info.name;
-    cause_.instance = 0;
-    cause_.output.clear();
-    cause_.obstacle = class_of(spec) == WorkloadClass::Local ? waits_for_data_text(*lost_with_)
-                      : is_unplaceable_                      ? "no other node can run it"
-                                                             : next;
+    health_.node = lost_with_->info.name;
+    health_.parent = {"node", health_.node};
+    health_.instance = 0;
+    health_.output.clear();
+    health_.obstacle = class_of(spec) == WorkloadClass::Local ? waits_for_data_text(*lost_with_)
+                       : is_unplaceable_                      ? "no other node can run it"
+                                                              : next;
     return as(Kind::NodeLost,
-              "node " + cause_.node + " failed" + (next.empty() ? "" : "; " + next));
+              "node " + health_.node + " failed" + (next.empty() ? "" : "; " + next));
   }
   if (is_unplaceable_ && !has_own_fault()) {
-    cause_.remedy = class_of(spec) == WorkloadClass::Local && !homes_of(state_, record_).empty()
-                        ? "let the node that has its data run it again"
-                        : "";
+    health_.remedy = class_of(spec) == WorkloadClass::Local && !homes_of(state_, record_).empty()
+                         ? "let the node that has its data run it again"
+                         : "";
+    health_.is_expected = lacks_only_maintained();
+    health_.planned = waits_by_plan(state_, record_, now_);
     return as(Kind::Unplaceable, obstacle_);
   }
-  cause_.may_be_planned = !has_own_fault() && trouble_ != Trouble::Unreachable;
+  health_.is_expected =
+      !has_own_fault() && trouble_ != Trouble::Unreachable &&
+      ((health_.instance == 0 && lacks_only_maintained()) ||
+       now_ - health_.since < (health_.is_down() ? kPlannedOutageMax : kPlannedShortageMax));
   std::string text = !instance.empty()    ? instance
                      : !obstacle_.empty() ? obstacle_
                                           : "its instances are being replaced";
   if (outage != nullptr && trouble_ <= Trouble::Starting)  // "starting" alone explains nothing
     text.append("; before that, ").append(outage->cause);
-  return as(
-      cause_.is_down && has_active(spec) &&
-              (cause_.ready != 0 || worst_ == nullptr || worst_->status.standing == Standing::Unfit)
-          ? Kind::NoActive
-          : Kind::NotReady,
-      text);
+  return as(health_.is_down() && has_active(spec) &&
+                    (health_.ready != 0 || worst_ == nullptr ||
+                     worst_->status.standing == Standing::Unfit)
+                ? Kind::NoActive
+                : Kind::NotReady,
+            text);
 }
 
 }  // namespace
 
-WorkloadCause find_cause(const ClusterState& state, const WorkloadRecord& record,
+WorkloadHealth health_of(const ClusterState& state, const WorkloadRecord& record,
                          const CowMap<std::string, std::string>* waits, WallTime now) {
   Diagnosis diagnosis(state, record, waits, now);
-  return record.spec.job ? std::move(diagnosis).of_job() : std::move(diagnosis).of_service();
+  WorkloadHealth health =
+      record.spec.job ? std::move(diagnosis).of_job() : std::move(diagnosis).of_service();
+  const auto log = state.outages.find(record.spec.name);
+  const bool has_log = log != state.outages.end();
+  health.planned = health.planned || (has_log && is_within(log->second.planned, now));
+  if (!health.is_down() && !record.spec.job && !is_wanted(state, record))
+    health.state = HealthState::Unknown;
+  if (health.state == HealthState::Up && !has_log) health.state = HealthState::Unknown;
+  return health;
 }
 
-std::string find_cause(const CheckRecord& record, const NodeName& node) {
-  std::map<std::string_view, std::vector<std::string>> nodes;  // by message
-  for (const CheckVote& vote : record.votes) {
-    const bool explains = node.empty() ? vote.state == record.state : vote.node == node;
-    if (explains) nodes[vote.message].push_back(vote.node);
-  }
-  std::vector<std::string> lines;
-  lines.reserve(nodes.size());
-  for (const auto& [message, names] : nodes)
-    lines.push_back(first_of(names, kReasonsShown, ", ").append(": ").append(message));
-  return lines.empty() ? record.reason : first_of(lines, kReasonsShown);
-}
-
-}  // namespace muster::alerting
+}  // namespace muster

@@ -8,7 +8,7 @@
 
 #include "base/model/cluster_state.h"
 
-namespace muster::alerting {
+namespace muster {
 
 // Returns the most distant of the transitive dependencies whose failure explains the result, or
 // null if there is none.
@@ -21,6 +21,9 @@ namespace muster::alerting {
 [[nodiscard]] std::vector<const WorkloadRecord*> workloads_behind(const ClusterState& state,
                                                                   const CheckRecord& record);
 
+// The failed node whose address the check probes; null if there is none.
+[[nodiscard]] const NodeRecord* failed_target_of(const ClusterState& state, const CheckSpec& spec);
+
 // Whether the check's alert must not fire yet, because a dependency is failing, may be about to
 // fail, or has only just recovered.
 [[nodiscard]] bool waits_for_dependency(const ClusterState& state,
@@ -28,4 +31,4 @@ namespace muster::alerting {
                                         const CheckRecord& record, const CheckVote* vote,
                                         WallTime now);
 
-}  // namespace muster::alerting
+}  // namespace muster

@@ -1,10 +1,12 @@
-#include "alerting/check_dependencies.h"
+#include "base/health/check_dependencies.h"
 
 #include <algorithm>
 #include <set>
 #include <vector>
 
-namespace muster::alerting {
+#include "base/hosts.h"
+
+namespace muster {
 namespace {
 
 using Millis = WallTime::duration;
@@ -117,6 +119,14 @@ std::vector<const WorkloadRecord*> workloads_behind(const ClusterState& state,
   return workloads;
 }
 
+const NodeRecord* failed_target_of(const ClusterState& state, const CheckSpec& spec) {
+  if (is_local(spec.probe.kind) || is_loopback(spec.probe.host)) return nullptr;
+  for (const auto& [name, node] : state.nodes) {
+    if (node.state == NodeState::Failed && node.info.rpc.host == spec.probe.host) return &node;
+  }
+  return nullptr;
+}
+
 bool waits_for_dependency(const ClusterState& state, const CheckObservations& observations,
                           const CheckRecord& record, const CheckVote* vote, WallTime now) {
   if (explaining_check(state, observations, record, vote) != nullptr) return true;
@@ -136,4 +146,4 @@ bool waits_for_dependency(const ClusterState& state, const CheckObservations& ob
   });
 }
 
-}  // namespace muster::alerting
+}  // namespace muster

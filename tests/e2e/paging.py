@@ -96,6 +96,7 @@ class PagingCase(Configuring, unittest.TestCase):
         self.site("shop", replicas=2, affinity=[f"node == {node}"])
         self.client(Subject("wiki", frozenset({node})))
         self.assert_one_incident(self.cluster.kill_node(node)[1], node, lambda: self.cluster.start(node))
+        self.assertIn("; down: wiki", self.pager.describe())
 
     def database_fails(self, fault, **dependency):
         """`dependency` holds the key by which the application names the database."""
@@ -112,3 +113,5 @@ class PagingCase(Configuring, unittest.TestCase):
                     lambda: on_call.answers(address, 8080))
         began = time.time()
         self.assert_one_incident(began, "db", self.write("db", fault).unlink)
+        self.assertGreater(self.cluster.get("/v1/checks/front-door")["outages"][0]["seconds"], 30)
+        self.assertRegex(self.run_muster("checks", "front-door").stdout, r"Outages:\n.*down for \d+\.\d s")

@@ -1,8 +1,10 @@
 #include "workloads/sqlite_instances.h"
 
+#include <csignal>
 #include <limits>
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include "tests/driver/temp_dir.h"
 
@@ -117,6 +119,22 @@ TEST_F(Instances, AreNotAdoptedUnderAnotherProcessId) {
   const auto found = open().load();
   ASSERT_FALSE(found);
   EXPECT_EQ(found.error().code, Code::DataLoss);
+}
+
+TEST_F(Instances, OneThatCouldNotBeForgottenGoesBeforeTheNextIsSaved) {
+  SqliteInstances instances = open();
+  ASSERT_TRUE(instances.save(instance(1, "web")));
+  rlimit before{};
+  ASSERT_EQ(getrlimit(RLIMIT_FSIZE, &before), 0);
+  const rlimit full{0, before.rlim_max};
+  const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+  ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &full), 0);
+  const Status forgotten = instances.forget(1);
+  ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &before), 0);
+  ASSERT_NE(std::signal(SIGXFSZ, handler), SIG_ERR);
+  ASSERT_FALSE(forgotten);
+  ASSERT_TRUE(instances.save(instance(2, "web")));
+  EXPECT_EQ(*instances.load(), std::vector{instance(2, "web")});
 }
 
 }  // namespace

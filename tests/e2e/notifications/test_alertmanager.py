@@ -134,7 +134,7 @@ class Compatibility(AlertingCase):
         (self.files / "url").write_text(self.receiver.root + "/second")
         with Alertmanager(self.files, configuration) as real:
             self.muster("silence", "add", "Quiet")
-            rules = [{"alert": name, "series": "load1", "above": -1, "nodes": ["node=n2"]} for name in ("Busy", "Quiet")]
+            rules = [{"alert": one, "series": "load1", "above": -1, "nodes": ["node=n2"]} for one in ("Busy", "Quiet")]
             others = [real.url + "/", {"url": self.receiver.root + "/first"}, {"url_file": f"{self.files}/url"}]
             self.apply(receivers=[{"name": "nobody"}], rules=rules, alertmanagers=others)
             self.assertEqual(self.wait_alert("Busy")["labels"], self.listed("Busy")[0]["labels"] | {"incident": "Busy"})

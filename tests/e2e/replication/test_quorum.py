@@ -51,11 +51,12 @@ class QuorumLoss(ClusterCase):
         self.assertNotEqual(shown.returncode, 0)
         self.assertIn("quorum", shown.stderr)
         self.assertEqual(shown.stderr.count("\n"), 1, shown.stderr)
-        self.assertEqual(len(cluster.get("/v1/sd/prometheus", survivor)), len(cluster.nodes))
         cluster.wait_for(lambda: self.receiver.alerts("QuorumLost", "firing", since),
                          "the receiver to get QuorumLost", 35, 0.02)
-        cluster.wait_for(lambda: b'muster_problem{kind="quorum-lost",severity="critical",subject="cluster"} 1'
-                         in harness.request(node.address, "GET", "/metrics").body, "the metric of problems")
+        series = b'muster_problem{kind="quorum-lost",severity="critical",subject="cluster"} 1'
+        for one in (node, next(worker for worker in cluster.nodes.values() if not worker.master)):
+            self.assertEqual(len(cluster.get("/v1/sd/prometheus", one.name)), len(cluster.nodes))
+            cluster.wait_for(lambda at=one.address: series in harness.request(at, "GET", "/metrics").body, series)
         self.assertEqual(sorted(cluster.processes("web")), before)
 
         cluster.start(coordinator, *others)

@@ -230,6 +230,20 @@ TEST_F(Cameras, TheMostSevereGoesFirst) {
   EXPECT_EQ(told(next(minutes(1))), Told{"+db"});
 }
 
+TEST_F(Cameras, TwoSevereMessagesThatHangDoNotTakeEveryTurn) {
+  for (const char* name : {"db", "dc"}) add(name, "critical");
+  active(alerts);
+  int accepted = 0;
+  while (accepted < 30 && now < begin + hours(1)) {
+    const Deliver deliver = next(minutes(1));
+    const bool hangs = told(deliver).at(0).starts_with("+d");
+    now += hangs ? minutes(1) : minutes(0);
+    accepted += !hangs;
+    answer(deliver.id, hangs ? 0 : 200);
+  }
+  EXPECT_EQ(accepted, 30);
+}
+
 TEST_F(Cameras, AMessageThatAlwaysFailsHoldsUpNoOther) {
   add("db", "critical");
   active(alerts);

@@ -101,6 +101,14 @@ TEST_F(MasterClassesTest, AMasterBrieflyReconnectsToALeaderWhoseStreamBroke) {
   EXPECT_EQ(reconnects, 20);
 }
 
+TEST_F(MasterClassesTest, AStreamThatBrokeLongAgoDoesNotDateTheLossOfTheLeader) {
+  LeaderWatch leader("n1", 3s, std::nullopt, wall, now);
+  leader.on_leader(2, "n2", wall, now);
+  ASSERT_TRUE(leader.on_stream_lost("n2", now));
+  leader.on_leader(0, "", wall, now + 1h);
+  EXPECT_EQ(leader.lost_at(), now + 1h);
+}
+
 TEST_F(MasterClassesTest, WritesAreRefusedOnlyWhenMostDisksFail) {
   std::vector<ServerView> servers(3);
   for (ServerView& server : servers) server.voter = true;

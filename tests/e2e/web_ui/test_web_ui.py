@@ -96,6 +96,7 @@ class Views(PageCase):
         self.post_alert("DiskSlow", node="n2")
         self.cluster.muster("silence", "add", "zone=nowhere", "--comment", "moving racks", "--for", "3m")
         self.check("refused", tcpSocket={"host": self.cluster.nodes["n1"].address, "port": 1})
+        self.cluster.wait_for(lambda: self.cluster.get("/v1/checks/refused")["state"] == "failing", "the check to fail")
         since = self.cluster.last_event()
         self.cluster.kill_node("n5")
         failover = self.cluster.wait_for(

@@ -106,6 +106,11 @@ void PageChecker::check_one_thread(const std::string& receiver, const Thread& th
   const auto raised = raised_at_.find(alert.fingerprint);
   if (cause == causes_.end() || raised == raised_at_.end() || raised->second < cause->second.since)
     return;
+  // An operator ends these by acknowledging them, even while the workload is down.
+  const std::string_view name = text_in(alert.alert.labels, "alertname");
+  if (!cause->second.threads.contains(receiver) &&
+      (name == "GroupFailedOver" || name == "WorkloadFlapping"))
+    return;
   const std::pair now(thread.number, alert.alert.starts_at);
   const auto before =
       std::exchange(cause->second.threads.try_emplace(receiver, now).first->second, now);
@@ -114,8 +119,7 @@ void PageChecker::check_one_thread(const std::string& receiver, const Thread& th
       std::chrono::abs(now.second - before.second) > alerting::kRecursWithin)
     return;
   report("a cause sends one first message and one all-clear",
-         receiver + " got a second thread for " + subject + ": " +
-             std::string(text_in(alert.alert.labels, "alertname")) + " in " +
+         receiver + " got a second thread for " + subject + ": " + std::string(name) + " in " +
              incident_of(alert.alert));
 }
 

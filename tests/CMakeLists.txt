@@ -138,6 +138,8 @@ endfunction()
 foreach(seeds 1..50 51..100 101..150 151..200)
   muster_sim_test(seeds.${seeds} --seeds ${seeds})
 endforeach()
+# A workload loses `data: local` and is deleted in one step.
+muster_sim_seeds(agents SEEDS 500011)
 foreach(seeds 1..250 251..500)
   muster_sim_test(consensus.${seeds} --mode consensus --seeds ${seeds})
 endforeach()

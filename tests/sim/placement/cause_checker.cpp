@@ -97,12 +97,12 @@ bool has_happened(Cause cause, const Scene& scene) {
 }
 
 // The workload may have been applied again before the newest state was seen, so the events decide.
-bool was_just_deleted(const std::deque<ClusterState>& states, const std::string& workload) {
+bool has_new_event(const std::deque<ClusterState>& states, std::string_view kind,
+                   const std::string& workload) {
   const auto& earlier = states[states.size() - 2].events;
   const std::uint64_t seen = earlier.empty() ? 0 : earlier.back().sequence;
   return std::ranges::any_of(states.back().events, [&](const EventRecord& event) {
-    return event.sequence > seen && event.kind == "workload-stopped" &&
-           event.subject == "workload/" + workload;
+    return event.sequence > seen && event.kind == kind && event.subject == "workload/" + workload;
   });
 }
 
@@ -138,7 +138,8 @@ Action promised_action(WorkloadClass workload_class, Cause cause) {
 std::string CauseChecker::judge_stop(const Placement& stopped) const {
   const Cause cause = stopped.cause;
   if (cause == Cause::Unknown) return "it is stopped without a cause";
-  if (cause == Cause::Deleted && was_just_deleted(states_, stopped.workload)) return "";
+  if (cause == Cause::Deleted && has_new_event(states_, "workload-stopped", stopped.workload))
+    return "";
   bool is_true = false;
   for (const ClusterState& state : states_) {
     const auto record = state.workloads.find(stopped.workload);
@@ -198,10 +199,14 @@ void CauseChecker::on_state(const ClusterState& state, std::vector<std::string>&
   if (states_.size() > kStatesKept) states_.pop_front();
   if (before.version < kRelease0_13) return;
   // A workload that has been without `data: local` may have left its data on purpose.
-  state.workloads.changes_since(before.workloads, [&](const auto* /*was*/, const auto* is) {
-    if (is == nullptr || class_of(is->second.spec) == WorkloadClass::Local) return;
-    std::erase_if(homes_, [&](const auto& home) { return home.first.first == is->first; });
-    for (const Placement* one : placements_of(state, is->first)) local_.erase(one->instance);
+  state.workloads.changes_since(before.workloads, [&](const auto* was, const auto* is) {
+    const std::string& name = (is != nullptr ? is : was)->first;
+    // So may one that was changed and deleted between two states.
+    if (is == nullptr ? !has_new_event(states_, "workload-applied", name)
+                      : class_of(is->second.spec) == WorkloadClass::Local)
+      return;
+    std::erase_if(homes_, [&](const auto& home) { return home.first.first == name; });
+    for (const Placement* one : placements_of(state, name)) local_.erase(one->instance);
   });
   state.placements.changes_since(before.placements, [&](const auto* was, const auto* is) {
     if (is == nullptr) return;

@@ -161,7 +161,7 @@ void CheckRunner::put(const CheckOrder& order, Instant now) {
   }
   if (const auto saved = saved_.find(order.spec.name);
       saved != saved_.end() && target_of(saved->second.order->spec.probe) == target_of(probe)) {
-    fresh.runs = check.order ? std::move(check.runs) : saved->second.runs;
+    fresh.runs = check.order ? check.runs : saved->second.runs;
     fresh.report.unreported = saved->second.unreported;
   }
   check = std::move(fresh);

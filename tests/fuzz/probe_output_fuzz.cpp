@@ -12,6 +12,7 @@
 #include "health/probes/posix_blocking_probes.h"
 #include "health/probes/re2_assertions.h"
 
+// NOLINTNEXTLINE(readability-identifier-naming): the entry point of libFuzzer
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace muster;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);

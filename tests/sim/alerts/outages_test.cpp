@@ -162,10 +162,12 @@ class OutageRun {
 };
 
 TEST(Outages, AreRecordedAndKeepTheirAlertsFiring) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): never set
   const char* asked = std::getenv("MUSTER_OUTAGE_SEEDS");
   const std::uint64_t seeds = asked != nullptr ? std::stoull(asked) : 12;
   std::size_t outages = 0;
   std::size_t resolved = 0;
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): never set
   const char* first = std::getenv("MUSTER_OUTAGE_FIRST_SEED");
   const std::uint64_t from = first != nullptr ? std::stoull(first) : 1;
   for (std::uint64_t seed = from; seed < from + seeds; ++seed) {

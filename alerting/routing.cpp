@@ -29,10 +29,13 @@ Labels group_by_labels(const Route& route, const Labels& labels) {
 }
 
 // Except on a pager, checks that fail by themselves share a message, as do the alerts of one rule.
+// A check with workloads behind it may only be the first to notice their trouble.
 bool follows_incident(const Integration& to, const Alert& alert) {
   const std::string_view incident = text_in(alert.annotations, kIncident);
-  return to.is_pager || (alert.source == AlertSource::Cluster && !incident.empty() &&
-                         !incident.starts_with("check "));
+  const bool is_lone_check = alert.labels.contains("check") && incident.starts_with("check ") &&
+                             !alert.annotations.contains("workloads");
+  return to.is_pager ||
+         (alert.source == AlertSource::Cluster && !incident.empty() && !is_lone_check);
 }
 
 Labels group_towards(const Route& route, const Integration& to, const Alert& alert) {

@@ -6,12 +6,14 @@
 #include "alerting/outage_series.h"
 #include "alerting/problems/incident_names.h"
 #include "alerting/rules.h"
+#include "base/health/check_dependencies.h"
 #include "base/health/health.h"
 
 namespace muster::alerting {
 namespace {
 
 constexpr std::string_view kHeld = "held";  // an annotation name
+constexpr std::size_t kWorkloadsNamedMax = 5;
 
 // Whether the alert is about this kind of subject, and keeps firing until that has recovered.
 bool waits_for(const Labels& labels, const BuiltinAlert::Subject& subject) {
@@ -144,6 +146,11 @@ void explain(const ClusterState& state, const AvailabilityContext& context, Wall
     const CheckRecord* check = subject_in(state.checks, alert.labels, "check");
     const NodeName node(text_in(alert.labels, "node"));
     if (check != nullptr) {
+      std::vector<std::string> behind;
+      for (const WorkloadRecord* one : workloads_behind(state, *check))
+        behind.push_back(one->spec.name);
+      if (!behind.empty())
+        alert.annotations.set("workloads", first_of(behind, kWorkloadsNamedMax, ", "));
       if (check->state == CheckState::Passing && keep_explanation(state, alert)) continue;
       alert.annotations.set("cause", cause_text(*check, is_per_node(check->spec) ? node : ""));
     } else if (builtin == nullptr) {

@@ -82,8 +82,9 @@ class PagingCase(Configuring, unittest.TestCase):
         self.assertIn(cause, {name for one in events for name in one.subjects}, self.evidence())
         self.assertEqual(len({body["groupKey"] for _, _, body in self.hook.notifications}), 1, self.evidence())
         metrics = harness.request(self.cluster.nodes[self.entry].address, "GET", "/metrics").body.decode()
-        self.assertEqual(re.findall(r'^muster_problem{.*severity="(\w+)",subject="\w+ (\w+)"} 1', metrics, re.M),
-                         [("critical", cause)], self.evidence())
+        (severity, subject), = re.findall(r'^muster_problem{.*severity="(\w+)",subject="\w+ (.*)"} 1', metrics, re.M)
+        self.assertEqual(severity, "critical")
+        self.assertIn(subject, {name for one in events for name in one.subjects}, self.evidence())
         repair()
         self.wait(lambda: not any(sent[-1].failed for sent in self.requests.values()), "the clients' answers", 90)
         self.wait_all_clear()

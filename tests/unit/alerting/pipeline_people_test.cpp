@@ -123,5 +123,16 @@ TEST_F(PeopleTest, MailNamesEveryDeadNodeAndReportsThatTheWorkloadsServeWithoutI
   EXPECT_EQ(told(next(seconds(6))), (Told{"+n1", "+n2", "-n3"}));
 }
 
+TEST_F(PeopleTest, ACheckFollowsItsOwnIncidentOnlyIfWorkloadsAreBehindIt) {
+  const auto group_of_check = [&](Labels annotations) {
+    begin_anew();
+    annotations.set(kIncident, "check door");
+    active({{{{"alertname", "CheckFailed"}, {"check", "door"}}, std::move(annotations), wall()}});
+    return next(seconds(1)).notification.group_labels;
+  };
+  EXPECT_EQ(group_of_check({}), (Labels{{"alertname", "CheckFailed"}}));
+  EXPECT_EQ(group_of_check({{"workloads", "app"}}), (Labels{{kIncident, "check door"}}));
+}
+
 }  // namespace
 }  // namespace muster::alerting

@@ -153,8 +153,9 @@ void add_alerts(const Situation& situation, ProblemList& list) {
     problem->alerts.push_back(firing.id);
     if (!firing.is_muted) problem->severity = std::min(problem->severity, severity_of(alert));
     // An alert fires after its problem starts, so an earlier alert start is more accurate than the
-    // time in the state.
-    if (problem->since == WallTime{} || alert.starts_at < problem->since)
+    // time in the state. But a node's alert may have been held since an earlier failure.
+    if (problem->since == WallTime{} ||
+        (alert.starts_at < problem->since && problem->kind != "node-failed"))
       problem->since = alert.starts_at;
   }
 }

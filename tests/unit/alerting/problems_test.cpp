@@ -140,5 +140,12 @@ TEST_F(ProblemsTest, AnAlertThatIsHeldAfterARecoveryIsOnlyANote) {
   EXPECT_EQ(problems().at(0).severity, Severity::Note);
 }
 
+TEST_F(ProblemsTest, ANodeThatFailsAgainIsListedSinceItsLatestFailure) {
+  fail("n1", 5s);
+  const Alert held{{{"alertname", "NodeFailed"}, {"node", "n1"}}, {}, kNow - 1min};
+  alerts = {{"id", &held}};
+  EXPECT_EQ(problems().at(0).since, kNow - 5s);
+}
+
 }  // namespace
 }  // namespace muster::alerting

@@ -167,7 +167,7 @@ void AvailabilityRules::Evaluation::nodes(std::map<NodeName, WallTime>& failing_
           "node " + name + " is unhealthy",
           "it cannot write the masters' log: its disk is full or failing");
     }
-    if (const SubjectHealth health = health_of(state_, node, now_);
+    if (const SubjectHealth health = health_of(node, now_);
         health.cause == HealthCause::NodeLeft && !health.planned) {
       add(labels_of("NodeLeft", name), node.since + kLeftFor,
           "node " + name + " was shut down and has not come back",

@@ -68,6 +68,8 @@ const BuiltinAlert* builtin_of(const Alert& alert) {
                                               : nullptr;
 }
 
+bool is_event(const Alert& alert) { return due_for_person(alert) == WallTime::max(); }
+
 WallTime due_for_person(const Alert& alert) {
   const BuiltinAlert* builtin = builtin_of(alert);
   if (builtin == nullptr || builtin->person == BuiltinAlert::Person::Waits)

@@ -65,6 +65,8 @@ struct BuiltinAlert {
 [[nodiscard]] const BuiltinAlert* find_builtin(std::string_view name);
 [[nodiscard]] const BuiltinAlert* builtin_of(const Alert& alert);
 
+// Whether the alert only reports an event, which needs no reaction.
+[[nodiscard]] bool is_event(const Alert& alert);
 // When a person hears of the alert by default: 0 for at once, WallTime::max() for never.
 [[nodiscard]] WallTime due_for_person(const Alert& alert);
 

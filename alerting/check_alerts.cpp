@@ -70,11 +70,6 @@ Alert alert_of_check(const ClusterState& state, const std::string& cluster,
   return alert;
 }
 
-bool is_firing(const ClusterState& state, const Alert& alert) {
-  const auto found = state.alerts.find(fingerprint(alert.labels));
-  return found != state.alerts.end() && !found->second.over;
-}
-
 }  // namespace
 
 void CheckAlerts::evaluate(const ClusterState& state, const std::string& cluster, WallTime now,
@@ -96,7 +91,9 @@ void CheckAlerts::evaluate(const ClusterState& state, const std::string& cluster
       const bool waits =
           condition.is_planned || (!record.spec.depends_on.empty() &&
                                    waits_for_dependency(state, observations, record, vote, now));
-      if (waits && !is_firing(state, alert_of_check(state, cluster, record, vote, now))) return;
+      if (waits &&
+          record_firing(state, alert_of_check(state, cluster, record, vote, now)) == nullptr)
+        return;
       const std::size_t before = counts[level]++;
       if (before < kAlertsOfRuleMax)
         alerts.push_back(alert_of_check(state, cluster, record, vote, now));

@@ -184,7 +184,7 @@ void Dispatcher::await_nodes(const ClusterState& state, Instant now) {
 void Dispatcher::apply_muting() {
   const auto muted = [&](const std::string& id, const Alert& alert) {
     // An event that was planned stays so after the maintenance.
-    return (alert.muted && due_for_person(alert) == WallTime::max()) || is_muted(id, alert);
+    return (alert.muted && is_event(alert)) || is_muted(id, alert);
   };
   pipeline_.mute(muted);
   if (forwarding_) forwarding_->mute(muted);

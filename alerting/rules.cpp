@@ -428,6 +428,11 @@ std::string_view muted_by(const ClusterState& state, const Labels& labels) {
   return name == "NodeFailed" && is_behind_brake(state, node->second) ? "brake" : "";
 }
 
+const AlertRecord* record_firing(const ClusterState& state, const Alert& alert) {
+  const auto found = state.alerts.find(fingerprint(alert.labels));
+  return found == state.alerts.end() || found->second.over ? nullptr : &found->second;
+}
+
 Labels node_failed_labels(const std::string& cluster, const NodeInfo& node) {
   Labels labels = builtin_labels("NodeFailed", cluster, node.name);
   // To Alertmanager a label without a value is no label at all.

@@ -46,6 +46,9 @@ struct RuleOptions {
 // about, or "brake" for a NodeFailed that was told before the brake engaged. Empty: it does not.
 [[nodiscard]] std::string_view muted_by(const ClusterState& state, const Labels& labels);
 
+// Returns null unless the alert is recorded as firing.
+[[nodiscard]] const AlertRecord* record_firing(const ClusterState& state, const Alert& alert);
+
 [[nodiscard]] Labels node_failed_labels(const std::string& cluster, const NodeInfo& node);
 
 // What a coordinator reports when it runs without its planner. `workload`: the one that was being

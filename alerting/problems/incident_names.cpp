@@ -179,11 +179,6 @@ Origins IncidentNames::origins_of(const Alert& alert, const BuiltinAlert& builti
 
 }  // namespace
 
-const AlertRecord* record_firing(const ClusterState& state, const Alert& alert) {
-  const auto found = state.alerts.find(fingerprint(alert.labels));
-  return found == state.alerts.end() || found->second.over ? nullptr : &found->second;
-}
-
 void name_incidents(const ClusterState& state, const AvailabilityContext& context, WallTime now,
                     std::vector<Alert>& alerts) {
   std::vector<std::pair<const AlertRecord*, const BuiltinAlert*>> recorded;

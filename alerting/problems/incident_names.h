@@ -18,7 +18,4 @@ inline constexpr std::chrono::seconds kFailTogetherWithin{15};
 void name_incidents(const ClusterState& state, const AvailabilityContext& context, WallTime now,
                     std::vector<Alert>& alerts);
 
-// Returns null unless the alert is recorded as firing.
-[[nodiscard]] const AlertRecord* record_firing(const ClusterState& state, const Alert& alert);
-
 }  // namespace muster::alerting

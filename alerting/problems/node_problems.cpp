@@ -82,7 +82,7 @@ bool NodeProblems::add_if_expired(const NodeName& name) {
 void NodeProblems::add_failed(const NodeRecord& node, WallTime incident) {
   const NodeName& name = node.info.name;
   const bool is_voter = std::ranges::count(situation_.voters, name, &Situation::Voter::name) != 0;
-  const bool is_planned = health_of(state_, node, situation_.now).planned;
+  const bool is_planned = health_of(node, situation_.now).planned;
   ClusterProblem& problem = add(
       name,
       {.kind = "node-failed",
@@ -100,7 +100,7 @@ void NodeProblems::add_failed(const NodeRecord& node, WallTime incident) {
 
 void NodeProblems::add_left(const NodeRecord& node) {
   const NodeName& name = node.info.name;
-  const bool is_overdue = !health_of(state_, node, situation_.now).planned;
+  const bool is_overdue = !health_of(node, situation_.now).planned;
   const std::string rest = is_overdue ? "shut down, and did not come back" : "shut down";
   list_.explain(
       "node", name,
@@ -224,8 +224,7 @@ void NodeProblems::add_alive(const NodeName& name, const NodeRecord& node) {
                        .since = node.unhealthy_since},
                       "is unhealthy", "are unhealthy", cause));
   }
-  if (health_of(state_, node, situation_.now).cause == HealthCause::Disconnected)
-    add_disconnected(name);
+  if (health_of(node, situation_.now).cause == HealthCause::Disconnected) add_disconnected(name);
 }
 
 void NodeProblems::add_disconnected(const NodeName& name) {

@@ -21,8 +21,7 @@ ClusterProblem* explanation_of(const Alert& alert, ProblemList& list) {
 // An election is only a note, not a problem. So is an alert that always fires, such as a watchdog.
 Severity severity_of(const Alert& alert) {
   const std::string_view severity = text_in(alert.labels, "severity");
-  if (severity == "info" || severity == "none" || due_for_person(alert) == WallTime::max())
-    return Severity::Note;
+  if (severity == "info" || severity == "none" || is_event(alert)) return Severity::Note;
   return severity == "critical" ? Severity::Critical : Severity::Warning;
 }
 

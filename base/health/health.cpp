@@ -30,12 +30,11 @@ std::optional<HealthSubject> parent_of(const ClusterState& state, const CheckRec
 
 }  // namespace
 
-SubjectHealth health_of(const ClusterState& state, const NodeRecord& node, WallTime now) {
+SubjectHealth health_of(const NodeRecord& node, WallTime now) {
   SubjectHealth health{.since = node.since, .planned = is_away_by_plan(node, now)};
   if (node.state != NodeState::Alive) {
     health.state = HealthState::Down;
     health.cause = node.state == NodeState::Left ? HealthCause::NodeLeft : HealthCause::NodeFailed;
-    if (is_behind_brake(state, node)) health.parent = {"brake"};
   } else if (node.cut_off && !node.shutdown_notice) {
     health.state = HealthState::Unknown;
     health.cause = HealthCause::Disconnected;

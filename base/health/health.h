@@ -16,7 +16,7 @@
 namespace muster {
 
 inline constexpr std::chrono::seconds kDownFor{30};  // until WorkloadDown fires
-// An instance is in a crash loop after so many restarts, until it has been ready for so long.
+// The restarts that make a crash loop, and the time of readiness that ends it.
 inline constexpr std::uint32_t kLoopRestartsMin = 3;
 inline constexpr std::chrono::seconds kLoopSettledAfter{60};
 
@@ -50,7 +50,7 @@ enum class HealthCause {
 };
 
 struct HealthSubject {
-  std::string_view kind;  // "node", "workload", "check", or "brake" for a mass failure
+  std::string_view kind;  // "node" or "workload"
   std::string name{};
 };
 
@@ -78,8 +78,7 @@ struct WorkloadHealth : SubjectHealth {
   [[nodiscard]] bool is_down() const { return state == HealthState::Down; }
 };
 
-[[nodiscard]] SubjectHealth health_of(const ClusterState& state, const NodeRecord& node,
-                                      WallTime now);
+[[nodiscard]] SubjectHealth health_of(const NodeRecord& node, WallTime now);
 [[nodiscard]] SubjectHealth health_of(const ClusterState& state, const CheckRecord& record,
                                       WallTime now);
 // `waits` is failover::Plan::waits, and may be null.

@@ -22,8 +22,8 @@ namespace muster::health {
                                                      const Zones& zones = {});
 
 // Returns the changes that record what happened within `unwatched`, a time without a coordinator:
-// first the part in which no node ran the check, then the outages that began and ended in it. The
-// nodes that were running then decide. Empty until all have reported.
+// the outages that began and ended in it, and the part in which no node ran the check, oldest
+// first. The nodes that were running then decide. Empty until all have reported.
 [[nodiscard]] std::vector<CheckChange> unreported_outages(const CheckRecord& record,
                                                           const CheckObservations& observations,
                                                           TimeSpan unwatched, WallTime now);

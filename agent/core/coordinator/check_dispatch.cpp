@@ -207,14 +207,14 @@ void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const Chec
 void CheckDispatch::step(const ClusterState& state, WallTime wall, Instant now) {
   follow_downtimes(wall);
   follow(state);
-  if (unwatched_.until == WallTime{}) {
-    unwatched_ = {wall + unwatched_.from.time_since_epoch(), wall};
-    awaits_pings_until_ = now + kAwaitKeptPings;
+  if (takeover_.began == WallTime{}) {
+    takeover_.began = wall;
+    takeover_.awaits_pings_until = now + kAwaitKeptPings;
   }
-  if (now >= awaits_pings_until_) {
-    awaits_pings_until_ = kNever;
-    to_judge_.merge(awaiting_pings_);
-    awaiting_pings_.clear();
+  if (now >= takeover_.awaits_pings_until) {
+    takeover_.awaits_pings_until = kNever;
+    to_judge_.merge(takeover_.awaiting_pings);
+    takeover_.awaiting_pings.clear();
   }
   if ((!to_assign_.empty() || revisit_.left != 0) && pacer_.is_due(now)) {
     std::size_t budget =
@@ -265,8 +265,8 @@ void CheckDispatch::add_endpoint_checks(const ClusterState& state, const std::st
 }
 
 bool CheckDispatch::may_have_kept_ping(const CheckRecord& record) const {
-  return awaits_pings_until_ != kNever && is_pinged(record.spec) &&
-         std::max(record.pinged_at, record.applied_at) < unwatched_.until;
+  return takeover_.awaits_pings_until != kNever && is_pinged(record.spec) &&
+         std::max(record.pinged_at, record.applied_at) < takeover_.began;
 }
 
 std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, WallTime wall) {
@@ -279,6 +279,9 @@ std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, 
                             workloads_to_sync_.extract(workloads_to_sync_.begin()).value()),
                         commands);
   }
+  const TimeSpan unwatched{
+      takeover_.began - std::chrono::ceil<WallTime::duration>(takeover_.unwatched),
+      takeover_.began};
   ChangeChecks changes;
   std::size_t votes = 0;
   for (std::size_t judged = 0; !to_judge_.empty() && judged < kJudgedAtOnce && votes < kVotesAtOnce;
@@ -290,7 +293,7 @@ std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, 
     if (record == checks_.end() || to_assign_.contains(record->first)) continue;
     // The check is judged again when these have changed its record.
     if (std::vector past =
-            health::unreported_outages(record->second, observations_, unwatched_, wall);
+            health::unreported_outages(record->second, observations_, unwatched, wall);
         !past.empty() && state.version >= kRelease0_13) {
       past.resize(std::min(past.size(), 2 * kCheckOutagesMax));
       commands.emplace_back(ChangeChecks{std::move(past)});
@@ -300,7 +303,7 @@ std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, 
         health::judge_check(record->second, observations_, wall, rewords, options_.zones);
     if (!change) continue;
     if (change->state == CheckState::Failing && may_have_kept_ping(record->second)) {
-      awaiting_pings_.insert(name);
+      takeover_.awaiting_pings.insert(name);
       continue;
     }
     votes += change->votes.size();
@@ -336,7 +339,7 @@ void CheckDispatch::on_batch_failed() {
 Instant CheckDispatch::deadline() const {
   const bool has_work = !to_assign_.empty() || revisit_.left != 0;
   return std::min({has_work ? pacer_.deadline() : kNever, next_deadline_,
-                   awaiting_pings_.empty() ? kNever : awaits_pings_until_});
+                   takeover_.awaiting_pings.empty() ? kNever : takeover_.awaits_pings_until});
 }
 
 }  // namespace muster::agent

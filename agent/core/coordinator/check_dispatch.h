@@ -26,9 +26,7 @@ class CheckDispatch {
       : options_(options), sessions_(sessions), effects_(effects) {}
 
   // How long there was no coordinator before this term.
-  void set_unwatched(Duration time) {
-    unwatched_.from = WallTime{} - std::chrono::ceil<WallTime::duration>(time);
-  }
+  void set_unwatched(Duration time) { takeover_.unwatched = time; }
   void on_registered() { revisit_all(); }
   void on_reports(StreamId stream, const NodeName& node, const CheckReports& reports,
                   WallTime wall);
@@ -49,6 +47,13 @@ class CheckDispatch {
   struct Revisit {
     std::size_t left = 0;
     std::string from{};
+  };
+
+  struct Takeover {
+    WallTime began{};                        // start of this term
+    Duration unwatched{};                    // the time without a coordinator before that
+    Instant awaits_pings_until = kNever;     // kNever once the wait is over
+    std::set<std::string> awaiting_pings{};  // overdue heartbeat checks
   };
 
   void follow(const ClusterState& state);
@@ -92,10 +97,7 @@ class CheckDispatch {
   WallTime wall_{};                                           // when follow_downtimes() last ran
   Instant next_deadline_ = kNever;
   std::set<std::string> overdue_;  // checks whose services are to be deregistered
-  // The time without a coordinator. It ends at the start of this term, or at 0 until that is known.
-  TimeSpan unwatched_{};
-  Instant awaits_pings_until_ = kNever;   // kNever once the wait is over
-  std::set<std::string> awaiting_pings_;  // overdue heartbeat checks
+  Takeover takeover_;
   std::map<StreamId, CheckOrders> outbox_;
   Pacer pacer_;
 };

@@ -317,6 +317,9 @@ void Evaluation::address_conflict() {
   Troubles conflicts;
   for (const auto& [id, copy] : candidates_.instances()) {
     if (copy->lost || copy->status.address_conflict.empty()) continue;
+    const auto record = state_.workloads.find(copy->workload);
+    if (record != state_.workloads.end() && awaiting_handover(state_, record->second.spec) == copy)
+      continue;
     conflicts[copy->workload].push_back(
         {since_of(*copy), where_of(*copy) + "has it, but " + copy->status.address_conflict});
   }

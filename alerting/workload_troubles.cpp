@@ -5,6 +5,7 @@
 #include "base/model/legacy_texts.h"
 #include "base/model/restart_escalation.h"
 #include "base/quantity.h"
+#include "base/serving/serving.h"
 
 namespace muster::alerting {
 namespace {
@@ -108,7 +109,9 @@ std::map<std::string, WallTime> inactive_workloads(const ClusterState& state,
                                                    const RuleCandidates& candidates) {
   std::map<std::string, WallTime> inactive;  // by workload: inactive since; zero if not known yet
   for (const auto& [name, record] : candidates.workloads()) {
-    if (has_active(record->spec) && record->replicas() > 0 && !record->unmanaged) inactive[name];
+    if (has_active(record->spec) && record->replicas() > 0 && !record->unmanaged &&
+        awaiting_handover(state, record->spec) == nullptr)
+      inactive[name];
   }
   if (inactive.empty()) return inactive;
   for (const auto& [id, candidate] : candidates.instances()) {

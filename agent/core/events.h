@@ -146,6 +146,7 @@ struct ProcessStarted {
   // Never 0. Without a main process, this is the start time of the instance itself.
   std::uint64_t start_time = 0;
   Progress progress = Progress::Up;
+  bool was_running = false;  // an installed unit that ran already, or is enabled
 };
 struct ProcessNotStarted {
   InstanceId instance = 0;

@@ -166,10 +166,7 @@ Families AsioMetrics::recorded(WallTime at) {
   if (all) add(scrapes_.own());
   if (all) add(check_families(*views_.read()));
   const bool has_units = std::find(some.begin(), some.end(), "systemd") != some.end();
-  if (const auto failed = has_units ? std::nullopt : failed_units_.count()) {
-    families.push_back(
-        {"node_systemd_units", "", MetricType::Gauge, {{{{"state", "failed"}}, double(*failed)}}});
-  }
+  if (!has_units) add(failed_units_.families());
   return families;
 }
 

@@ -192,7 +192,7 @@ void add_others(Rules& rules) {
       {"", "A disk has failed in the array {{device}} of {{node}}",
        "The kernel has marked a disk of the array as faulty.",
        "`mdadm --detail /dev/{{device}}` on {{node}} says which"});
-  add(rules, "NodeSystemdServiceFailed", "warning", 5min,
+  add(rules, "NodeSystemdServiceFailed", "warning", 10s,
       {above(where(metric("node_systemd_unit_state"), "state", "failed"), 0)},
       {"", "{{name}} of {{node}} has failed", "systemd reports the unit as failed.",
        "`systemctl status {{name}}` on {{node}} says why"});

@@ -157,6 +157,14 @@ void WorkloadProblems::add_notes(const WorkloadRecord& record) {
                "",
                "`muster manage " + name + "`"});
   }
+  if (const Placement* waiting = awaiting_handover(situation_.state, record.spec)) {
+    list_.add({.kind = "workload-awaits-address",
+               .subject = {"workload", name},
+               .severity = Severity::Note,
+               .title = name + " waits for its floating IP",
+               .cause = waiting->status.address_conflict,
+               .remedy = "stop what holds the address there, such as keepalived"});
+  }
   const RolloutState roll = state_of(record.roll);
   if (roll == RolloutState::AwaitsPromotion) {
     list_.add({"workload-awaits-promotion",

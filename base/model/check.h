@@ -194,11 +194,15 @@ struct CheckOrder {
   std::uint64_t stamp = 0;                       // changes when the spec or its secrets change
   std::map<std::string, std::string> secrets{};  // plaintext; unavailable secrets are left out
   TimeSpans planned{};                           // planned downtime; since 0.11
+  bool takes_turns = false;  // onFailure waits for CheckOrders::repair; since 0.13
   bool operator==(const CheckOrder&) const = default;
 };
 struct CheckOrders {  // coordinator to agent: all checks when the agent registers, then changes
   std::vector<CheckOrder> run{};
   std::vector<std::string> stop{};
+  // The answers to CheckReport::wants_repair; since 0.13.
+  std::vector<std::string> repair{};
+  std::vector<std::string> repair_if_dead{};  // it is another node's turn
   bool operator==(const CheckOrders&) const = default;
 };
 
@@ -289,6 +293,9 @@ struct CheckReport {
   // The failures that ended while the node had no coordinator, by its clock; since 0.13.
   TimeSpans unreported{};
   WallTime running_since{};  // this agent's first run of the check, likewise
+  // These two are about onFailure, and exist since 0.13.
+  bool wants_repair = false;
+  bool is_repairing = false;  // it has acted, and the check has not passed since
   bool operator==(const CheckReport&) const = default;
 };
 // agent to coordinator: state changes immediately, the rest every few seconds
@@ -304,6 +311,7 @@ struct CheckObservation {
   bool absent = false;
   WallTime reworded_at{};  // when a changed message last caused a write to the state
   WallTime since{};        // CheckReport::age, as a time on the coordinator's clock
+  Instant turn_ends{};     // until then the node may start the repair that it was granted
 };
 using CheckObservations = CowMap<std::string, CheckObservation>;  // keyed by "CHECK NODE"
 [[nodiscard]] inline std::string observation_key(const std::string& check, const NodeName& node) {

@@ -148,8 +148,9 @@ inline constexpr std::size_t kPreflightsMax = 32;  // of one node at once
 struct PreflightResult {
   std::string workload;
   std::uint64_t revision = 0;
-  std::string failure{};  // for people; empty: nothing speaks against a start
-  bool waits = false;     // with `failure`: for a service that has no ready instance now
+  std::string failure{};   // for people; empty: nothing speaks against a start
+  bool waits = false;      // with `failure`: for a service that has no ready instance now
+  bool unit_runs = false;  // its installed unit runs on the node already; since 0.13
   bool operator==(const PreflightResult&) const = default;
 };
 struct NodeHealth {  // since 0.10
@@ -235,6 +236,7 @@ struct Assignment {
   // Only as an agent stores it: the history of InstanceStatus, until a coordinator has it.
   WallTime first_served_at{};
   std::vector<Outage> gaps{};
+  bool was_found_running = false;  // likewise: its unit ran before muster came
   bool operator==(const Assignment&) const = default;
 };
 struct RemovedAssignment {

@@ -21,10 +21,21 @@ Serving serving_of(const ClusterState& state, const WorkloadSpec& spec, const Pl
   return serving_of(spec, instance.status);
 }
 
+const Placement* awaiting_handover(const ClusterState& state, const WorkloadSpec& spec) {
+  if (!spec.floating_address || !has_active(spec) || state.outages.contains(spec.name))
+    return nullptr;
+  for (const Placement* one : placements_of(state, spec.name)) {
+    if (!one->lost && !one->status.address_conflict.empty() &&
+        one->status.standing != Standing::Active)
+      return one;
+  }
+  return nullptr;
+}
+
 bool is_wanted(const ClusterState& state, const WorkloadRecord& record) {
   const WorkloadSpec& spec = record.spec;
   if (!has_instances(spec) || spec.job || record.unmanaged ||
-      spec.restart.when == RestartWhen::Never)
+      spec.restart.when == RestartWhen::Never || awaiting_handover(state, spec) != nullptr)
     return false;
   const auto has_succeeded = [](const Placement* placement) {
     return placement->status.phase == Phase::Done && !placement->status.failed;

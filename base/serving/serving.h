@@ -30,6 +30,11 @@ enum class Serving {
 // Whether the instance's node is the reason, whatever its agent reports.
 [[nodiscard]] inline bool is_due_to_node(Serving serving) { return serving >= Serving::LinkDown; }
 
+// The instance that waits to be the first holder of a floating IP on which another host serves;
+// null if there is none, or if the workload has served before.
+[[nodiscard]] const Placement* awaiting_handover(const ClusterState& state,
+                                                 const WorkloadSpec& spec);
+
 // Whether the workload should have running instances at all times.
 [[nodiscard]] bool is_wanted(const ClusterState& state, const WorkloadRecord& record);
 [[nodiscard]] bool has_serving_instance(const ClusterState& state, const WorkloadSpec& spec);

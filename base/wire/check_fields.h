@@ -92,12 +92,15 @@ MESSAGE(CheckOrder,
         field(1, "spec", &T::spec, Required{}),
         field(2, "stamp", &T::stamp, Fixed{}),
         pairs(3, "secrets", &T::secrets),
-        list(4, "planned", &T::planned, kDowntimesMax));
+        list(4, "planned", &T::planned, kDowntimesMax),
+        field(5, "takes_turns", &T::takes_turns));
 
 MESSAGE(CheckOrders,
         "check_orders",
         list(1, "run", &T::run, kChecksAtOnceMax),
-        list(2, "stop", &T::stop, kChecksAtOnceMax, kCheckName));
+        list(2, "stop", &T::stop, kChecksAtOnceMax, kCheckName),
+        list(3, "repair", &T::repair, kChecksAtOnceMax, kCheckName),
+        list(4, "repair_if_dead", &T::repair_if_dead, kChecksAtOnceMax, kCheckName));
 
 MESSAGE(ActionAttempt, "action_attempt", field(1, "at_ms", &T::at));
 
@@ -129,7 +132,9 @@ MESSAGE(CheckReport,
         field(11, "good_runs", &T::good_runs),
         field(12, "age_ns", &T::age),
         list(13, "unreported", &T::unreported, kCheckOutagesMax),
-        field(14, "running_since_ms", &T::running_since));
+        field(14, "running_since_ms", &T::running_since),
+        field(15, "wants_repair", &T::wants_repair),
+        field(16, "is_repairing", &T::is_repairing));
 
 MESSAGE(CheckReports, "check_reports", list(1, "items", &T::items, kChecksAtOnceMax));
 

@@ -111,7 +111,8 @@ MESSAGE(rpc::PreflightResult,
         field(1, "workload", &T::workload, Name{}),
         field(2, "revision", &T::revision),
         field(3, "failure", &T::failure, Text{kLabelBytesMax}),
-        field(4, "waits", &T::waits));
+        field(4, "waits", &T::waits),
+        field(5, "unit_runs", &T::unit_runs));
 MESSAGE(rpc::NodeHealth,
         "node_health",
         list(1, "conditions", &T::conditions, kConditionsMax),
@@ -181,7 +182,8 @@ MESSAGE(rpc::Assignment,
         field(27, "broken_starts", &T::broken_starts),
         field(28, "fencing", &T::fencing, Optional{}),
         field(29, "first_served_at_ms", &T::first_served_at),
-        list(30, "gaps", &T::gaps, kGapsMax));
+        list(30, "gaps", &T::gaps, kGapsMax),
+        field(31, "was_found_running", &T::was_found_running));
 
 // An assignment as an agent stores it. The format version is passed in place of a key (kKey).
 struct StoredAssignment {};

@@ -236,7 +236,7 @@ groups:
           description: "`mdadm --detail /dev/{{ $labels.device }}` shows the failed disks."
       - alert: NodeSystemdServiceFailed
         expr: node_systemd_unit_state{job="node", state="failed"} == 1
-        for: 5m
+        for: 10s
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.name }} on {{ $labels.instance }} has failed"

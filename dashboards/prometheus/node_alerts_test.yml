@@ -379,9 +379,9 @@ tests:
       - {series: 'node_systemd_unit_state{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", name="web.service", state="failed"}', values: '1x60'}
       - {series: 'node_systemd_unit_state{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", name="web.service", state="failed"}', values: '0x60'}
     alert_rule_test:
-      - {alertname: NodeSystemdServiceFailed, eval_time: 4m, exp_alerts: []}
+      - {alertname: NodeSystemdServiceFailed, eval_time: 0m, exp_alerts: []}
       - alertname: NodeSystemdServiceFailed
-        eval_time: 6m
+        eval_time: 1m
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", name: "web.service", node: "n1", severity: "warning", state: "failed"}
             exp_annotations:

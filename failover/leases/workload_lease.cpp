@@ -63,7 +63,8 @@ bool WorkloadLease::is_address(AddressChanged::State state) const {
 
 std::string WorkloadLease::address_conflict() const {
   for (const auto& [ip, one] : addresses_) {
-    if (one.state == AddressChanged::State::Held && !one.why.empty()) return one.why;
+    if ((one.state == AddressChanged::State::Held || one.is_served) && !one.why.empty())
+      return one.why;
   }
   return "";
 }
@@ -152,11 +153,15 @@ std::vector<LeaseEffect> WorkloadLease::align(const Needs& needs, const Workload
     // A takeover cannot wait for an operator, and must work on networks that answer ARP themselves.
     constexpr std::uint16_t kDiscardPort = 9;
     // The first holder leaves the address to a host that still serves clients there.
-    std::uint16_t port = has_predecessor_ || !has_active(spec) ? 0 : served_port(spec);
+    const bool is_first = !has_predecessor_ && has_active(spec);
+    const bool must_serve = is_first && served_port(spec) != 0;
+    std::uint16_t port = must_serve ? served_port(spec) : is_first ? kDiscardPort : 0;
     if (needs.detection != HoldAddress::Detection::Delays)
       port = source_ != Source::Itself ? 0 : spec.port ? spec.port : kDiscardPort;
     for (FloatingAddress& one : floating_addresses(spec))
-      out.emplace_back(HoldAddress{instance_, std::move(one), ends(), needs.detection, port});
+      out.emplace_back(
+          HoldAddress{instance_, std::move(one), ends(), needs.detection, port,
+                      must_serve && needs.detection == HoldAddress::Detection::Delays});
   }
   // WantLease comes last, because a successor may start as soon as the lease is released. An
   // instance that is only trying to take the address over must not push the holder out of the

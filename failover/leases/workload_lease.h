@@ -69,8 +69,9 @@ struct HoldAddress {
   Instant until{};
   Detection detection = Detection::Delays;
   // For Detection::Only: another host's answer counts only while this port answers too. With 0, it
-  // always counts. For Detection::Delays: the delay lasts while this port accepts connections.
+  // always counts. For Detection::Delays: the delay lasts while this port answers.
   std::uint16_t port = 0;
+  bool must_serve = false;  // a refused connection is no answer
 };
 // Removes the address before the next effect is carried out. There is no reply.
 struct DropAddress {
@@ -91,7 +92,8 @@ struct AddressChanged {
   // A message, which is always the same for the same cause. With Held, it means that another host
   // answers for the address too.
   std::string why{};
-  std::string ip{};  // FloatingAddress::ip
+  std::string ip{};        // FloatingAddress::ip
+  bool is_served = false;  // with Waiting: the other host accepts connections (`must_serve`)
 };
 using LeaseEffect = std::variant<WantLease, Guard, Unguard, HoldAddress, DropAddress>;
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/quantity.h"
+#include "failover/placement/preparation.h"
 
 namespace muster::failover {
 namespace {
@@ -195,6 +196,8 @@ std::string PlacementHolds::why_pruned_is_awaited() {
 std::string PlacementHolds::why_not_yet(const WorkloadRecord& record) {
   if (std::string why = record.follows_pruned ? why_pruned_is_awaited() : ""; !why.empty())
     return why;
+  if (FoundUnit found = find_running_unit(draft_, record); !found.why_not_yet.empty())
+    return std::move(found.why_not_yet);
   if (record.spec.after.empty()) return "";
   // A state from before 0.10 has no after_met.
   const auto is_of_it = [&](const Placement* placement) {

@@ -175,6 +175,9 @@ Choice Placer::choose(const WorkloadSpec& spec, PlacementRequest request,
       return {name,
               name + (balances ? " is emptier than " : " takes the place of ") + replaces->node};
   }
+  if (const NodeName node = find_running_unit(draft_, record_).node; !node.empty())
+    return draft_.occupancy().has_room_on(node, spec) ? Choice{node, "its unit runs there"}
+                                                      : Choice();
   Choice choice = DataHomes(draft_, record_).choose(spec, std::move(request), replaces);
   const bool yields =
       choice.last_resort && spec.priority != 0 && !starved_for(draft_, spec, choice.node).empty();

@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "base/serving/serving.h"
+#include "base/text.h"
 #include "failover/placement/feasibility.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"
+#include "workloads/spec/unit_name.h"
 
 namespace muster::failover {
 
@@ -21,6 +23,30 @@ Preparation prepare(PlanDraft& draft, const WorkloadRecord& record, const NodeNa
   if (answer->failure.empty()) return {};
   return {answer->waits ? State::Waits : State::Refused,
           node + " cannot start it: " + answer->failure};
+}
+
+FoundUnit find_running_unit(PlanDraft& draft, const WorkloadRecord& record) {
+  const WorkloadSpec& spec = record.spec;
+  const ClusterState& state = draft.state();
+  if (spec.unit.empty() || workloads::is_template(spec.unit) || spec.on_every_node ||
+      record.replicas() != 1 || !record.homes.empty() || state.outages.contains(spec.name) ||
+      !draft.occupancy().instances_of(spec.name).empty())
+    return {};
+  std::vector<NodeName> running;
+  std::string asked;
+  for (const auto& [name, node] : state.nodes) {
+    if (!ever_fits(node, spec) || !draft.context().preflight || (node.cut_off && !spec.exclusive))
+      continue;
+    Preparation one = prepare(draft, record, name);
+    if (one.state == Preparation::State::Asked ||
+        (one.state == Preparation::State::Waits && spec.exclusive))
+      asked = std::move(one.why);
+    const auto answer = draft.context().preflight(name, record);
+    if (answer && answer->unit_runs) running.push_back(name);
+  }
+  if (spec.exclusive && running.size() > 1)
+    return {{}, spec.unit + " already runs on " + join(running, ", ") + ": stop it on all but one"};
+  return {running.empty() ? NodeName() : running.front(), std::move(asked)};
 }
 
 std::string why_kept_running(PlanDraft& draft, const WorkloadRecord& record, const Placement& old) {

@@ -24,6 +24,13 @@ struct Preparation {
 [[nodiscard]] Preparation prepare(PlanDraft& draft, const WorkloadRecord& record,
                                   const NodeName& node);
 
+// Before the only instance of an installed unit is first placed, the nodes say whether it runs.
+struct FoundUnit {
+  NodeName node{};            // where it runs; empty if nowhere, or if nothing needs to be asked
+  std::string why_not_yet{};  // empty if the instance can be placed
+};
+[[nodiscard]] FoundUnit find_running_unit(PlanDraft& draft, const WorkloadRecord& record);
+
 // Returns why `old` is not stopped yet for a successor on its own node; empty if it may be stopped.
 // A refusal is recorded for the rollout.
 [[nodiscard]] std::string why_kept_running(PlanDraft& draft, const WorkloadRecord& record,

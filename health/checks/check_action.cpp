@@ -23,9 +23,10 @@ std::string action_name(const CheckAction& action) {
 void ActionState::on_passed(Instant now) {
   passed_at_ = now;
   not_before_ = {};
+  is_wanted_ = has_acted_ = false;
 }
 
-bool ActionState::on_failed(const CheckSpec& spec, Instant now) {
+bool ActionState::is_due(const CheckSpec& spec, Instant now) {
   if (run_ != 0) return false;
   if (!text_.empty() && ++failures_ < spec.probe.failure_threshold) return false;
   if (now < not_before_) return false;
@@ -33,34 +34,40 @@ bool ActionState::on_failed(const CheckSpec& spec, Instant now) {
   return true;
 }
 
-bool ActionState::try_to_start(const CheckSpec& spec, ProgramRights rights, bool has_passed,
-                               std::uint64_t run, std::vector<ActionAttempt>& attempts,
-                               WallTime wall) {
+void ActionState::on_failed(const CheckSpec& spec, ProgramRights rights, bool has_passed,
+                            std::vector<ActionAttempt>& attempts, WallAnchor now) {
   const CheckAction& action = *spec.on_failure;
-  for (ActionAttempt& one : attempts) one.at = std::min(one.at, wall);  // the clock was set back
-  std::erase_if(attempts, [&](ActionAttempt one) { return wall - one.at >= action.interval; });
-  text_ = action_name(action);
+  if (is_wanted_) {
+    text_ = action_name(action) + " waits for a dependency, another node or a coordinator";
+    return;
+  }
+  if (!is_due(spec, now.at)) return;
+  for (ActionAttempt& one : attempts)
+    one.at = std::min(one.at, now.wall);  // the clock was set back
+  std::erase_if(attempts, [&](ActionAttempt one) { return now.wall - one.at >= action.interval; });
   if (const std::string why = why_action_forbidden(spec, rights); !why.empty()) {
-    text_ += " is refused: " + why;
-    return false;
+    text_ = action_name(action) + " is refused: " + why;
+  } else if (!has_passed && spec.constraints.empty()) {
+    // It would start a program on a node that is not meant to have it.
+    text_ = action_name(action) +
+            " is refused: the check has never passed on this node; name its nodes with constraints";
+  } else if (attempts.size() >= action.attempts) {
+    text_ = action_name(action) + " is given up after " + std::to_string(action.attempts) +
+            (action.attempts == 1 ? " attempt" : " attempts") + " within " +
+            duration_text(action.interval);
+  } else {
+    is_wanted_ = true;
   }
-  // It would start a program on a node that is not meant to have it.
-  if (!has_passed && spec.constraints.empty()) {
-    text_ +=
-        " is refused: the check has never passed on this node; name its nodes with constraints";
-    return false;
-  }
-  if (attempts.size() >= action.attempts) {
-    text_ += " is given up after " + std::to_string(action.attempts) +
-             (action.attempts == 1 ? " attempt" : " attempts") + " within " +
-             duration_text(action.interval);
-    return false;
-  }
+}
+
+void ActionState::start(const CheckSpec& spec, std::uint64_t run,
+                        std::vector<ActionAttempt>& attempts, WallTime wall) {
+  const CheckAction& action = *spec.on_failure;
   attempts.push_back({wall});
-  text_ +=
-      ", attempt " + std::to_string(attempts.size()) + " of " + std::to_string(action.attempts);
+  text_ = action_name(action) + ", attempt " + std::to_string(attempts.size()) + " of " +
+          std::to_string(action.attempts);
   run_ = run;
-  return true;
+  is_wanted_ = false;
 }
 
 void ActionState::on_ended(const CheckSpec& spec, const ActionEnded& event,
@@ -68,6 +75,7 @@ void ActionState::on_ended(const CheckSpec& spec, const ActionEnded& event,
   run_ = 0;
   if (event.is_put_off && !attempts.empty()) attempts.pop_back();
   if (text_.empty()) return;  // the check has passed meanwhile
+  has_acted_ = has_acted_ || !event.is_put_off;
   if (event.failure.empty()) {
     not_before_ = now + start_time_of(spec.probe);
   } else if (event.is_put_off) {

@@ -81,6 +81,8 @@ void CheckRunner::on_orders(const CheckOrders& orders, Instant now) {
     restored_.erase(order.spec.name);
     put(order, now);
   }
+  for (const std::string& name : orders.repair) on_turn(name, false, now);
+  for (const std::string& name : orders.repair_if_dead) on_turn(name, true, now);
 }
 
 void CheckRunner::stop(const std::string& name, Instant now) {
@@ -311,14 +313,12 @@ void CheckRunner::apply_result(Check& check, ProbeResult result, Instant now) {
   schedule_retry(check, result.state, now);
   reported.took = result.took;
   reported.ran_at = wall_.wall_at(now);
-  if (changed) {
-    check.action.on_state_changed();
-    reported.action.clear();
-  }
+  if (changed) check.action.on_state_changed();
   const bool fails =
       reported.decided && reported.state == CheckState::Failing && result.state == reported.state;
   if (fails && check.order->spec.on_failure && !is_within(check.order->planned, reported.ran_at))
-    run_action(check, now);
+    ask_for_repair(check, now);
+  report_action(check, now);
   report(check, now + (changed || is_first ? kReportBatchDelay : kRefreshAfter));
   last_runs_.put(check.order->spec.name,
                  {check.order, std::move(result),
@@ -431,40 +431,6 @@ bool CheckRunner::advance_state(Check& check, CheckState seen) {
   reported.decided = true;
   reported.state = *next;
   return true;
-}
-
-void CheckRunner::note_pass(Check& check, Instant now) {
-  const CheckSpec& spec = check.order->spec;
-  check.action.on_passed(now);
-  if (saved_.at(spec.name).has_passed) return;
-  saved_.edit(spec.name)->has_passed = true;
-  save_soon(now);
-}
-
-void CheckRunner::run_action(Check& check, Instant now) {
-  const CheckSpec& spec = check.order->spec;
-  if (!check.action.on_failed(spec, now)) return;
-  if (check.action.try_to_start(spec, rights_, saved_.at(spec.name).has_passed, last_run_ + 1,
-                                saved_.edit(spec.name)->attempts, wall_.wall_at(now))) {
-    save();
-    effects_.emplace_back(RunAction{check.order, ++last_run_, check.report.message,
-                                    check.action.start_time(spec, now)});
-  }
-  report_action(check, now);
-}
-
-void CheckRunner::on(const ActionEnded& event, Instant now) {
-  const auto found = checks_.find(event.check);
-  if (found == checks_.end() || !found->second.action.is_running(event.run)) return;
-  Check& check = found->second;
-  check.action.on_ended(check.order->spec, event, saved_.edit(event.check)->attempts, now);
-  if (event.is_put_off) save_soon(now);
-  report_action(check, now);
-}
-
-void CheckRunner::report_action(Check& check, Instant now) {
-  const std::string text = check_message(check.action.text());
-  if (std::exchange(check.report.action, text) != text) report(check, now + kReportBatchDelay);
 }
 
 void CheckRunner::report(Check& check, Instant by) {

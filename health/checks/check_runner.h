@@ -34,8 +34,9 @@ struct RunCheck {  // answered by one CheckEnded
 struct RunAction {  // answered by one ActionEnded
   SharedOrder order;
   std::uint64_t run = 0;
-  std::string message;    // the message of the check's failure
-  Duration start_time{};  // as in UnitRestart
+  std::string message;        // the message of the check's failure
+  Duration start_time{};      // as in UnitRestart
+  bool only_if_dead = false;  // likewise
 };
 struct SavedCheck {
   SharedOrder order;
@@ -154,7 +155,9 @@ class CheckRunner {
   void note_change(Check& check, bool has_failed, Instant now);
   void save_history(const Check& check, Instant now);
   void note_pass(Check& check, Instant now);
-  void run_action(Check& check, Instant now);
+  void ask_for_repair(Check& check, Instant now);
+  void on_turn(const std::string& name, bool only_if_dead, Instant now);
+  void start_action(Check& check, bool only_if_dead, Instant now);
   void report_action(Check& check, Instant now);
   void report(Check& check, Instant by);
   void save_soon(Instant now);

@@ -23,6 +23,9 @@ namespace muster::health {
 [[nodiscard]] ProbeResult judge_dns_reply(const ProbeOptions& options, std::string_view reply,
                                           bool for_check = true);
 
+// Whether the unit is active or activating.
+[[nodiscard]] Result<bool> unit_runs(const std::string& unit, const ProbeDeadline& deadline);
+
 // Asks systemd to restart the unit, even if systemd has given up on it. Does not wait for the
 // start. Conflict: the unit is still starting, and was left alone.
 [[nodiscard]] Status restart_unit(const UnitRestart& order, const ProbeDeadline& deadline);

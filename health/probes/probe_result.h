@@ -24,7 +24,8 @@ struct ProbeOrder {
 
 struct UnitRestart {
   std::string unit;
-  Duration start_time{};  // a unit that has run for less is still starting, and is left alone
+  Duration start_time{};      // a unit that has run for less is still starting, and is left alone
+  bool only_if_dead = false;  // a unit that runs is left alone
 };
 
 // A measurement other than the duration. api/check_metrics.cpp maps each to a metric name.

@@ -15,6 +15,7 @@ using Bus = std::unique_ptr<sd_bus, sd_bus* (*)(sd_bus*)>;
 
 constexpr const char* kSystemdName = "org.freedesktop.systemd1";
 constexpr const char* kUnitInterface = "org.freedesktop.systemd1.Unit";
+constexpr const char* kServiceInterface = "org.freedesktop.systemd1.Service";
 
 class BusError {
  public:
@@ -40,11 +41,12 @@ Result<Bus> open_bus(const ProbeDeadline& deadline) {
   return Bus(opened, sd_bus_close_unref);
 }
 
-Result<std::string> unit_property(const Bus& bus, const std::string& unit, const char* name) {
+Result<std::string> unit_property(const Bus& bus, const std::string& unit, const char* name,
+                                  const char* interface = kUnitInterface) {
   BusError error;
   char* value = nullptr;
   const int status = sd_bus_get_property_string(bus.get(), kSystemdName, unit_path(unit).c_str(),
-                                                kUnitInterface, name, error.get(), &value);
+                                                interface, name, error.get(), &value);
   if (status < 0) return fail(Code::Internal, "cannot ask systemd: " + error.text(status));
   const std::unique_ptr<char, void (*)(void*)> owner(value, std::free);
   return std::string(value);
@@ -93,11 +95,47 @@ std::string failed_part_of(const Bus& bus, const std::string& unit) {
   return found;
 }
 
+// On the monotonic clock, in microseconds; 0 if the service was never reloaded.
+std::uint64_t last_reload_of(const Bus& bus, const std::string& unit) {
+  sd_bus_message* reply = nullptr;
+  if (sd_bus_get_property(bus.get(), kSystemdName, unit_path(unit).c_str(), kServiceInterface,
+                          "ExecReload", nullptr, &reply, "a(sasbttttuii)") < 0)
+    return 0;
+  const std::unique_ptr<sd_bus_message, sd_bus_message* (*)(sd_bus_message*)> owner(
+      reply, sd_bus_message_unref);
+  std::uint64_t last = 0;
+  if (sd_bus_message_enter_container(reply, 'a', "(sasbttttuii)") < 0) return 0;
+  while (sd_bus_message_enter_container(reply, 'r', "sasbttttuii") > 0) {
+    std::uint64_t exited = 0;
+    if (sd_bus_message_skip(reply, "sasbttt") < 0 || sd_bus_message_read(reply, "t", &exited) < 0 ||
+        sd_bus_message_skip(reply, "uii") < 0 || sd_bus_message_exit_container(reply) < 0)
+      break;
+    last = std::max(last, exited);
+  }
+  return last;
+}
+
+// The unit of an init script stays active when its daemon exits. A script that starts no daemon has
+// been in that state ever since it became active, or was reloaded.
+bool has_lost_its_daemon(const Bus& bus, const std::string& unit) {
+  if (unit_property(bus, unit, "SubState").value_or("") != "exited" ||
+      unit_property(bus, unit, "Type", kServiceInterface).value_or("") != "forking")
+    return false;
+  const auto time_of = [&](const char* name) {
+    return unit_number<std::uint64_t>(bus, unit, kUnitInterface, name).value_or(0);
+  };
+  constexpr std::uint64_t kReloadEndsWithinMicros = 1'000'000;
+  const std::uint64_t changed = time_of("StateChangeTimestampMonotonic");
+  return changed > time_of("ActiveEnterTimestampMonotonic") &&
+         changed > last_reload_of(bus, unit) + kReloadEndsWithinMicros;
+}
+
 ProbeResult judge_unit(const Bus& bus, const std::string& unit) {
   const Result<std::string> active = unit_property(bus, unit, "ActiveState");
   if (!active) return not_run(active.error().text);
   if (const std::string part = *active == "active" ? failed_part_of(bus, unit) : ""; !part.empty())
     return failed("its part " + part + " has failed");
+  if (*active == "active" && has_lost_its_daemon(bus, unit)) return failed("its daemon has exited");
   if (*active == "active" || *active == "reloading" || *active == "refreshing")
     return {CheckState::Passing, "it is active"};
   const Result<std::string> load = unit_property(bus, unit, "LoadState");
@@ -114,9 +152,16 @@ ProbeResult probe_unit(const ProbeOrder& order, const ProbeDeadline& deadline) {
   if (!bus) return not_run(bus.error().text);
   ProbeResult result = judge_unit(*bus, unit);
   if (result.state != CheckState::Unknown)
-    result.restarts =
-        unit_number<std::uint32_t>(*bus, unit, "org.freedesktop.systemd1.Service", "NRestarts");
+    result.restarts = unit_number<std::uint32_t>(*bus, unit, kServiceInterface, "NRestarts");
   return result;
+}
+
+Result<bool> unit_runs(const std::string& unit, const ProbeDeadline& deadline) {
+  return open_bus(deadline)
+      .and_then([&](const Bus& bus) { return unit_property(bus, unit, "ActiveState"); })
+      .map([](const std::string& active) {
+        return active != "inactive" && active != "failed" && active != "deactivating";
+      });
 }
 
 Status restart_unit(const UnitRestart& order, const ProbeDeadline& deadline) {
@@ -124,6 +169,8 @@ Status restart_unit(const UnitRestart& order, const ProbeDeadline& deadline) {
   const Result<Bus> bus = open_bus(deadline);
   if (!bus) return tl::unexpected(bus.error());
   if (is_starting(*bus, order)) return fail(Code::Conflict, "it is still starting");
+  if (order.only_if_dead && judge_unit(*bus, unit).state != CheckState::Failing)
+    return fail(Code::Conflict, "it runs, and it is not this node's turn");
   // The result is ignored: the call fails for a unit that is not loaded, which has no failure to
   // reset.
   sd_bus_call_method(bus->get(), kSystemdName, kSystemdManagerPath, kSystemdManager,

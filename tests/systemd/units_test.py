@@ -162,6 +162,36 @@ class Units(UnitBed):
         self.wait_for("the action to wait", lambda: "it is still starting" in self.muster("why", "check", "loading"))
         self.assertEqual(self.n2("systemctl show -P MainPID plain"), pid)
 
+    def test_a_check_fails_when_the_daemon_of_a_unit_that_stays_active_exits(self):
+        self.addCleanup(self.n2, "systemctl stop daemon script")
+        for name, command in (("daemon", "sleep 4242 &"), ("script", "true")):
+            self.n2(f"systemd-run -u {name} -p Type=forking -p RemainAfterExit=yes -p GuessMainPID=no "
+                    f"-p ExecReload=/bin/true sh -c '{command}'")
+            self.check(name, unit={"name": name})
+        self.wait_for("both to pass", lambda: self.muster("checks").count("passing") >= 2)
+        self.n2("systemctl reload script; systemctl kill -s KILL daemon")
+        self.wait_for("the failure", lambda: "its daemon has exited" in self.muster("checks", "daemon"))
+        self.assertNotIn("failing", self.muster("checks", "script"))
+
+    def test_a_failed_unit_is_a_problem_without_any_configuration(self):
+        self.n2("systemd-run -u mailer false")
+        self.wait_for("the problem", lambda: "mailer.service of n2 has failed" in self.muster("alerts"), 45)
+        self.n2("systemctl reset-failed mailer")
+        self.wait_for("its end", lambda: "mailer.service" not in self.muster("alerts"), 30)
+
+    def test_a_unit_that_ran_before_muster_outlives_it(self):
+        self.addCleanup(self.n2, "systemctl stop plain")
+        pid = self.n2("systemctl start plain; systemctl show -P MainPID plain")
+        self.unit("plain", "plain.service", constraints=ON_N2)
+        self.ready("plain")
+        self.n2("systemctl restart muster")
+        self.ready("plain")
+        self.n2("systemctl stop muster")
+        self.assertEqual(self.n2("systemctl show -P MainPID plain"), pid)
+        self.n2("systemctl start muster")
+        self.wait_for("the agents", lambda: set(self.states().values()) == {"alive"})
+        self.assertEqual(self.ready("plain")[0]["pid"], int(pid))
+
     def test_a_check_warns_of_a_unit_that_crashes_between_its_runs(self):
         self.addCleanup(self.n2, "systemctl stop crashing")
         self.n2("systemd-run -u crashing -p Restart=always -p RestartSec=0 -p StartLimitIntervalSec=0 "

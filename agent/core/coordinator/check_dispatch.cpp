@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "health/checks/heartbeat.h"
+#include "health/checks/repair_turns.h"
 #include "health/checks/verdict.h"
 
 namespace muster::agent {
@@ -17,6 +18,7 @@ constexpr std::size_t kDeregisteredAtOnce = 64;
 // The time that agents need to find a new coordinator and deliver the pings of heartbeat checks
 // that arrived while there was none.
 constexpr Duration kAwaitKeptPings = std::chrono::seconds(15);
+constexpr Duration kTurnTakenWithin = std::chrono::seconds(5);
 constexpr std::chrono::seconds kRewordedEvery{10};
 constexpr std::chrono::milliseconds kRewordedEveryEach{10};  // for each (check, node) pair
 constexpr std::size_t kSecretBytesMax = std::size_t{64} << 10;
@@ -102,7 +104,7 @@ std::uint64_t CheckDispatch::stamp_of(const CheckSpec& spec) const {
 }
 
 CheckOrder CheckDispatch::order_of(const CheckSpec& spec) const {
-  CheckOrder order{spec, stamp_of(spec), {}, checks_.at(spec.name).planned};
+  CheckOrder order{spec, stamp_of(spec), {}, checks_.at(spec.name).planned, bool(spec.on_failure)};
   for (const std::string& name : secrets_of(spec.probe)) {
     const auto secret = secrets_.find(name);
     if (secret == secrets_.end() || !options_.sends_secrets) continue;
@@ -120,7 +122,8 @@ CheckOrders& CheckDispatch::outbox_of(StreamId stream) {
   // The limit makes the orders fit into one frame. An order may have 2,000 list elements and 2 MiB
   // of secrets, and a frame holds 200,000 list elements and 64 MiB.
   constexpr std::size_t kOrdersAtOnce = 24;
-  if (orders.run.size() == kOrdersAtOnce || orders.stop.size() == kChecksAtOnceMax)
+  if (orders.run.size() == kOrdersAtOnce ||
+      orders.stop.size() + orders.repair.size() + orders.repair_if_dead.size() == kChecksAtOnceMax)
     effects_.emplace_back(SendFrame{stream, std::exchange(orders, {})});
   return orders;
 }
@@ -190,6 +193,11 @@ void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const Chec
     if (seen == nullptr || seen->absent || seen->report.stamp != report.stamp) continue;
     const CheckReport before = std::exchange(seen->report, report);
     seen->report.name = std::string();
+    if (report.wants_repair) {
+      repairs_asked_.emplace_back(report.name, node);
+    } else {
+      seen->turn_ends = {};
+    }
     if (before.decided != report.decided || before.state != report.state)
       seen->since =
           wall - std::chrono::floor<WallTime::duration>(std::max(report.age, Duration{0}));
@@ -201,6 +209,24 @@ void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const Chec
     if (const auto due =
             record == checks_.end() ? std::nullopt : deregistration_deadline(record->second))
       deadlines_.emplace(*due, report.name);
+  }
+}
+
+// A node that gets no answer asks again after its next failed run.
+void CheckDispatch::answer_repairs(const ClusterState& state, WallAnchor now) {
+  for (const auto& [name, node] : std::exchange(repairs_asked_, {})) {
+    const auto record = checks_.find(name);
+    const std::string key = observation_key(name, node);
+    const StreamId stream = sessions_.stream_of(node);
+    if (record == checks_.end() || !observations_.contains(key) || stream == 0) continue;
+    switch (health::turn_of(state, observations_, record->second, node, now)) {
+      case health::RepairTurn::Wait: break;
+      case health::RepairTurn::IfDead: outbox_of(stream).repair_if_dead.push_back(name); break;
+      case health::RepairTurn::Granted:
+        observations_.edit(key)->turn_ends = now.at + kTurnTakenWithin;
+        outbox_of(stream).repair.push_back(name);
+        break;
+    }
   }
 }
 
@@ -230,6 +256,7 @@ void CheckDispatch::step(const ClusterState& state, WallTime wall, Instant now) 
     }
     if (budget == 0) pacer_.on_work(now, std::chrono::milliseconds(1));
   }
+  answer_repairs(state, {now, wall});
   for (auto& [stream, orders] : std::exchange(outbox_, {}))
     effects_.emplace_back(SendFrame{stream, std::move(orders)});
   while (!deadlines_.empty() && deadlines_.begin()->first <= wall) {

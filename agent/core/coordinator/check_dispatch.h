@@ -70,6 +70,7 @@ class CheckDispatch {
   // True if an agent may still deliver a ping that arrived while there was no coordinator.
   [[nodiscard]] bool may_have_kept_ping(const CheckRecord& record) const;
   CheckOrders& outbox_of(StreamId stream);
+  void answer_repairs(const ClusterState& state, WallAnchor now);
   void add_endpoint_checks(const ClusterState& state, const std::string& workload,
                            std::vector<CommandBody>& out) const;
 
@@ -98,6 +99,7 @@ class CheckDispatch {
   Instant next_deadline_ = kNever;
   std::set<std::string> overdue_;  // checks whose services are to be deregistered
   Takeover takeover_;
+  std::vector<std::pair<std::string, NodeName>> repairs_asked_;  // check and node, since step()
   std::map<StreamId, CheckOrders> outbox_;
   Pacer pacer_;
 };

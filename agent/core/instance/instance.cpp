@@ -5,6 +5,7 @@
 
 #include "base/model/legacy_texts.h"
 #include "base/model/restart_escalation.h"
+#include "base/policy/policy.h"
 #include "base/wire/spec_size.h"
 
 namespace muster::agent {
@@ -194,6 +195,7 @@ void Instance::on(const ProcessStarted& event, Instant now) {
   start_time_ = event.start_time;
   started_at_ = now;
   post_start_due_ = !spec().post_start.empty();
+  assignment_.was_found_running |= event.was_running;
   save();
   if (unwanted) return stop(now);
   if (spec().exclusive && !lease_->term().held(now)) return fence(now);
@@ -297,6 +299,12 @@ void Instance::signal(Signal signal) {
   if (assignment_.released) signal = Signal::Release;
   context_.effects.emplace_back(
       SignalProcess{status_.instance, status_.pid, start_time_, signal, assignment_.spec});
+}
+
+void Instance::keep_adopted_unit(bool is_handover_over) {
+  const bool has_no_successor = spec().on_every_node || class_of(spec()) == WorkloadClass::Local ||
+                                (is_handover_over && std::holds_alternative<Up>(stage_));
+  assignment_.released |= assignment_.was_found_running && !lease_ && has_no_successor;
 }
 
 void Instance::stop(Instant now) {

@@ -46,6 +46,10 @@ class Instance {
   // Ends it: the drain, preStop, the stop signal, and SIGKILL after the grace of its spec. Repeats
   // do nothing.
   void stop(Instant now);
+  // From now on a stop leaves a unit running that ran before muster came, unless it needs a lease
+  // or
+  // another node may take it over.
+  void keep_adopted_unit(bool is_handover_over);
   // The confirmation that it waits for: no node sends it traffic any more. Null: none.
   [[nodiscard]] const Drain* awaited_drain() const;
   void on_drained(Instant now);                 // that has come, or will never come

@@ -32,7 +32,7 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   assignment_.token = assignment.token;
   assignment_.active = assignment.active;
   assignment_.members = assignment.members;
-  assignment_.released = assignment.released;
+  assignment_.released |= assignment.released;
   assignment_.is_release_waived = assignment.is_release_waived;
   if (assignment.wanted == Wanted::Run) {
     policy_.set_immediate(assignment.spec.restart.immediate);

@@ -212,11 +212,16 @@ void Supervisor::sweep(Instant now) {
   }
 }
 
+void Supervisor::keep_adopted_units() {
+  for (auto& [id, instance] : instances_) instance.keep_adopted_unit(false);
+}
+
 Instant Supervisor::stop_all(Instant now) {
   Duration slowest{};
   wanted_again_.clear();
   start_alone_at_ = kNever;
   for (auto& [id, instance] : instances_) {
+    instance.keep_adopted_unit(true);
     instance.stop(now);
     changed(instance, now);
     slowest = std::max(slowest, instance.longest_stop());

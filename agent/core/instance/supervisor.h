@@ -46,6 +46,7 @@ class Supervisor {
   void on_config_update(const ConfigUpdate& news, Instant now);
   void await_download_secrets(const Pins& pins, Instant now);  // those that the cache lacks
   [[nodiscard]] const configuration::ConfigCache& cache() const { return context_.cache; }
+  void keep_adopted_units();  // call when this node begins to leave
   // Ends everything: this node leaves. Returns when the last one is killed, if it must be.
   Instant stop_all(Instant now);
   // What its instances wait for before they are signalled, by Drain::id.

@@ -28,7 +28,7 @@ void Preflights::on_ended(const rpc::PreflightResult& result, Instant now) {
   if (found == entries_.end() || found->second.asked.revision != result.revision) return;
   const std::string_view failure = std::string_view(result.failure).substr(0, kFailureBytesMax);
   found->second.result.emplace(result).failure = failure.substr(0, utf8_length(failure));
-  found->second.due = failure.empty() ? kNever : now + kPreflightRetry;
+  found->second.due = failure.empty() && !result.unit_runs ? kNever : now + kPreflightRetry;
 }
 
 std::vector<RunPreflight> Preflights::take_due(const configuration::ConfigCache& cache,

@@ -32,6 +32,7 @@ bool Shutdown::send_notice() { return session_.send(pending_->notice); }
 void Shutdown::request_leave(const Master* master, Instant now) {
   if (leaving_ || (pending_ && pending_->notice.for_good())) return;
   pending_ = Pending{{}, false, now + kElectionWait, now + kElectionWait};
+  supervisor_.keep_adopted_units();
   const bool begins = just_started(now);
   const bool leads = master != nullptr && master->successor(now) != 0;
   if (leads) pending_->lead_by = now + kConfirmTimeout;

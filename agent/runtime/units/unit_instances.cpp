@@ -363,7 +363,8 @@ void UnitInstances::report_started(Entries::iterator at) {
   entry.restarts = entry.state.restarts;
   entry.why = summary.progress == Progress::Up ? "" : summary.why;
   events_.emplace_back(
-      ProcessStarted{entry.instance, entry.order->attempt, entry.pid, 0, entry.progress});
+      ProcessStarted{entry.instance, entry.order->attempt, entry.pid, 0, entry.progress,
+                     !entry.command && (!entry.asked || entry.state.file == "enabled")});
   entry.order.reset();
   entry.stopping = false;  // the agent repeats the stop after preStop has run
 }

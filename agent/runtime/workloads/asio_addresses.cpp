@@ -76,6 +76,7 @@ class AsioAddresses::Impl {
     std::size_t announced = 0;
     Instant announce_at{};
     std::optional<std::pair<State, std::string>> reported;
+    bool is_served = false;  // as reported
   };
   using Held = std::shared_ptr<Claim>;
 
@@ -87,7 +88,7 @@ class AsioAddresses::Impl {
   Result<Duration> renew(const Held& claim, const Present& present);
   Result<Present> read_interface(Claim& claim);
   void end_detection(Claim& claim);
-  void report(const Held& claim, State state, const std::string& why);
+  void report(const Held& claim, State state, const std::string& why, bool is_served = false);
   [[nodiscard]] bool owned(const IpAddress& ip) const;
 
   asio::io_context& io_;
@@ -236,14 +237,14 @@ Result<Duration> AsioAddresses::Impl::detect_duplicate(const Held& claim, const 
   }
   if (detection.rival().empty()) return kProbeEvery;
   const bool tries_port = order.detection != Detection::Decides && order.port != 0;
-  if (tries_port) detection.try_port(order.port, order.detection == Detection::Delays, now);
+  if (tries_port) detection.try_port(order.port, order.must_serve, now);
   const bool only_delays = tries_port || order.detection == Detection::Delays;
   if (only_delays && now - detection.silent_since() >= kRivalWaitMax && detection.is_answered()) {
     detection.leave_port();  // a pending connection would reach this node's own instance
     return admit(claim, present);
   }
-  report(claim, State::Waiting, detection.rival());
   const Duration contested = now - detection.contested_since();
+  report(claim, State::Waiting, detection.rival(), order.must_serve && contested > kRivalWaitMax);
   return contested >= kProbeQuicklyFor && detection.is_answered() ? kPollInterval : kProbeEvery;
 }
 
@@ -289,8 +290,10 @@ void AsioAddresses::Impl::end_detection(Claim& claim) {
       [detection = std::exchange(claim.detection, std::nullopt)]() mutable { detection.reset(); });
 }
 
-void AsioAddresses::Impl::report(const Held& claim, State state, const std::string& why) {
-  if (claim->reported == std::pair(state, why)) return;
+void AsioAddresses::Impl::report(const Held& claim, State state, const std::string& why,
+                                 bool is_served) {
+  const bool was_served = std::exchange(claim->is_served, is_served);
+  if (claim->reported == std::pair(state, why) && was_served == is_served) return;
   if (state == State::Held && !why.empty())
     say(Level::Warning, why + ": this node has added it anyway");
   if (state != State::Held && claim->reported && claim->reported->first == State::Held) {
@@ -298,11 +301,11 @@ void AsioAddresses::Impl::report(const Held& claim, State state, const std::stri
         "no client can reach " + claim->prefix.ip.text() + " here any more: " + why);
   }
   claim->reported.emplace(state, why);
-  asio::post(io_,
-             [this, weak = std::weak_ptr(claim),
-              event = AddressChanged{claim->order.instance, state, why, claim->order.address.ip}] {
-               if (!weak.expired()) happened_(event);
-             });
+  asio::post(io_, [this, weak = std::weak_ptr(claim),
+                   event = AddressChanged{claim->order.instance, state, why,
+                                          claim->order.address.ip, is_served}] {
+    if (!weak.expired()) happened_(event);
+  });
 }
 
 AsioAddresses::AsioAddresses(asio::io_context& io, Happened happened)

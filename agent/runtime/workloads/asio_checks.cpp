@@ -151,7 +151,7 @@ void AsioChecks::run_action(const health::RunAction& effect) {
     post(health::ActionEnded{name, run, std::move(failure), is_put_off});
   };
   if (const std::string& unit = spec.on_failure->restart_unit; !unit.empty()) {
-    const auto permitted = gate_->restart({unit, effect.start_time});
+    const auto permitted = gate_->restart({unit, effect.start_time, effect.only_if_dead});
     if (!permitted) return ended(permitted.error().text);
     return prober_.restart(*permitted, kActionTimeout, [ended](const ProbeResult& result) {
       ended(result.message, result.state == CheckState::Warning);

@@ -8,7 +8,9 @@
 #include "agent/runtime/workloads/asio_link_watch.h"
 #include "configuration/composed_files.h"
 #include "configuration/mustache_render.h"
+#include "health/probes/posix_blocking_probes.h"
 #include "workloads/process/posix_start_validation.h"
+#include "workloads/spec/unit_name.h"
 
 namespace muster::agent {
 namespace {
@@ -23,6 +25,15 @@ Status render_files(const RunPreflight& order, const configuration::Variables& v
       return fail(file.bytes.error().code, file.name + ": " + file.bytes.error().text);
   }
   return {};
+}
+
+void look_at_unit(const std::string& unit, rpc::PreflightResult& result) {
+  const Result<bool> runs =
+      health::unit_runs(unit, health::ProbeDeadline(kPreflightTimeout / 2, -1));
+  result.unit_runs = runs.value_or(false);
+  if (runs) return;
+  result.failure = runs.error().text;
+  result.waits = true;
 }
 
 std::string why_not_startable(const WorkloadSpec& spec, const std::string& data_dir) {
@@ -103,8 +114,8 @@ void AsioPreflights::run_with_artifacts(const RunPreflight& order) {
       if (value) files.env[variable] = std::move(*value);
     }
     validate_files(std::move(files), order.node, secrets, [this, result](const Status& verdict) {
-      happened_(
-          PreflightEnded{{result.workload, result.revision, verdict ? "" : verdict.error().text}});
+      happened_(PreflightEnded{{result.workload, result.revision,
+                                verdict ? "" : verdict.error().text, false, result.unit_runs}});
     });
   });
 }
@@ -125,6 +136,7 @@ void AsioPreflights::test_node(const RunPreflight& order, const configuration::V
   lane_.run([this, order, variables, waiting, data_dir = data_dir_]() -> PosixLane::Finish {
     const WorkloadSpec& spec = order.check.spec;
     rpc::PreflightResult result{spec.name, order.check.revision, why_not_startable(spec, data_dir)};
+    if (!spec.unit.empty() && !workloads::is_template(spec.unit)) look_at_unit(spec.unit, result);
     if (const Status made = result.failure.empty() ? render_files(order, variables) : Status();
         !made) {
       result.failure = made.error().text;

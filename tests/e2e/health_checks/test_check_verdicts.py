@@ -252,6 +252,20 @@ class Restarts(Checking, OwnCase):
         self.cluster.wait_event("check-action", self.since, "check/alone", "given up after 2 attempts", timeout=30)
         self.assertEqual(self.notes.read_text(), 2 * "ran\n")
 
+    def test_nodes_repair_one_after_another(self):
+        self.begin(1, 1)
+        self.apply_checks({"web": {
+            "exec": {"command": ["/bin/sh", "-c", f"test ! -e {self.here}/broken-$MUSTER_NODE || exit 2"]},
+            "onFailure": {"run": ["/bin/sh", "-c", f"echo $MUSTER_NODE >>{self.notes}"]}}},
+            "--wait", periodSeconds=0.1, timeoutSeconds=10, on="every node")
+        self.wait(lambda: self.votes("web") == {"n1": "passing", "n2": "passing"}, "the check to pass on both")
+        since = self.cluster.last_event()
+        faults = {node: self.write(f"broken-{node}", "") for node in ("n1", "n2")}
+        self.cluster.wait_event("check-action", since, "check/web", "waits for a dependency, another node")
+        first, = self.wait(lambda: self.notes.exists() and self.notes.read_text().split(), "the first repair")
+        faults.pop(first).unlink()
+        self.wait(lambda: self.notes.read_text().split() == [first, *faults], "the second repair")
+
     def test_an_action_runs_only_where_its_check_has_passed_also_before_a_restart(self):
         self.begin(1, 1)
         since, flag = self.cluster.last_event(), self.write("n2", "")

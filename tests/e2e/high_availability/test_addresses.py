@@ -237,6 +237,9 @@ class FloatingAddresses(unittest.TestCase):
             self.assertTrue(select.select([server.stdout], [], [], TIMEOUT)[0], "the node has stopped asking")
             server.stdout.readline()
         self.assertEqual(self.nodes_with(FOUR), [])
+        self.wait(lambda: "workload-awaits-address" in [one["kind"] for one in self.lan.get("/v1/problems")["notes"]],
+                  "the note")
+        self.assertEqual(self.lan.get("/v1/problems?subject=workload/four")["problems"], [])
         self.other.ip(f"address delete {FOUR}/24 dev eth0")
         first, = self.wait(lambda: self.nodes_with(FOUR), "the address")
         # A proxy may answer for any address. That must not block a failover.
@@ -244,6 +247,21 @@ class FloatingAddresses(unittest.TestCase):
         self.other.ip(f"address add {FOUR}/24 dev eth0")
         self.lan.kill_node(first)
         self.wait(lambda: set(self.nodes_with(FOUR)) - {first}, "the failover")
+
+    def test_an_address_is_not_taken_from_a_living_host_if_no_port_is_named(self):
+        self.other.ip(f"address add {FOUR}/24 dev eth0")
+        self.addCleanup(self.other.ip, "address flush dev eth0 to 10.80.0.48/28")
+        self.other.filter("tcp dport 9 counter")
+        self.addCleanup(self.other.filter)
+        self.place("four", FOUR, replicas=2, exclusive=None)
+
+        def attempts():
+            rules = subprocess.check_output([*self.other.inside, "nft", "list", "ruleset"], text=True)
+            return int(rules.split("packets ")[1].split()[0])
+        self.wait(lambda: attempts() >= 8, "eight connections")  # two a second; the node would otherwise wait for 2 s
+        self.assertEqual(self.nodes_with(FOUR), [])
+        self.other.ip(f"address delete {FOUR}/24 dev eth0")
+        self.wait(lambda: self.nodes_with(FOUR), "the address")
 
     def test_no_connection_to_the_port_is_left_when_the_network_answers_only_arp(self):
         self.other.ip(f"address add {FOUR}/24 dev eth0")

@@ -262,5 +262,56 @@ TEST_F(Units, AnExclusiveUnitThatWaitsForItsRestartIsFencedToo) {
   }
 }
 
+TEST_F(Units, AnExclusiveUnitIsAdoptedWhereItRuns) {
+  form();
+  ASSERT_TRUE(world->systemd("n5").start(kAppUnit));
+  world->run_for(1s);
+  const std::int64_t before = pid("n5");
+  apply(app(true));
+  ASSERT_TRUE(is_ready_on("n5", 5s));
+  EXPECT_EQ(pid("n5"), before);
+  EXPECT_EQ(nodes_with_process(), NodeNames{"n5"});
+}
+
+TEST_F(Units, AnExclusiveUnitThatRunsTwiceIsLeftAloneUntilOneIsStopped) {
+  form();
+  for (const char* node : {"n4", "n5"}) ASSERT_TRUE(world->systemd(node).start(kAppUnit));
+  world->run_for(1s);
+  apply(app(true));
+  world->run_for(10s);
+  EXPECT_EQ(instance().instance, 0U);
+  EXPECT_EQ(world->view(world->coordinator())->master->waits->at("app"),
+            "app.service already runs on n4, n5: stop it on all but one");
+  ASSERT_TRUE(world->systemd("n4").stop(kAppUnit));
+  EXPECT_TRUE(is_ready_on("n5", 10s));
+}
+
+TEST_F(Units, OnlyAUnitThatWasFoundRunningOutlivesItsAgent) {
+  for (const bool was_running : {true, false}) {
+    form();
+    ASSERT_TRUE(!was_running || world->systemd("n4").start(kAppUnit));
+    world->run_for(1s);
+    apply(app());
+    ASSERT_TRUE(is_ready_on("n4", 5s));
+    const std::int64_t before = pid();
+    world->leave("n4");
+    ASSERT_TRUE(world->run_until([&] { return !world->alive("n4"); }, 30s));
+    EXPECT_EQ(pid(), was_running ? before : 0);
+  }
+}
+
+TEST_F(Units, AnAdoptedUnitIsStoppedForASuccessor) {
+  form();
+  ASSERT_TRUE(world->systemd("n4").start(kAppUnit));
+  WorkloadSpec spec = app();
+  spec.data = DataKind::None;
+  world->run_for(1s);
+  apply(spec);
+  ASSERT_TRUE(is_ready_on("n4", 5s));
+  world->leave("n4");
+  ASSERT_TRUE(world->run_until([&] { return !world->alive("n4"); }, 60s));
+  EXPECT_EQ(nodes_with_process(), NodeNames{"n5"});
+}
+
 }  // namespace
 }  // namespace muster::sim

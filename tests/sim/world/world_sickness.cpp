@@ -64,7 +64,9 @@ void World::act(HostId id, Host& host, agent::RunPreflight& effect) {
                         : refuses && refuses(names_[id], spec)   ? "no such file"
                                                                  : "";
   post(id, host.life, options_.exec,
-       agent::PreflightEnded{{spec.name, effect.check.revision, failure}});
+       agent::PreflightEnded{
+           {spec.name, effect.check.revision, failure, false,
+            !spec.unit.empty() && systemd_of(id).read(spec.unit).active == "active"}});
 }
 
 void World::act(HostId id, Host& host, agent::ReadOutput& effect) {

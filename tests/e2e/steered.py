@@ -1,4 +1,5 @@
 """Shared code of the tests of rollouts, scaling, jobs and nodes: versioned workloads, and ways to observe them."""
+import contextlib
 import functools
 import json
 import unittest
@@ -119,7 +120,11 @@ class Steering(Configuring, Described):
                 self.assertIn(words, text)
 
     def versions(self, name="web"):
-        return sorted(int(variables(one.pid)["VERSION"]) for one in self.cluster.processes(name))
+        found = []
+        for one in self.cluster.processes(name):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has ended since
+                found.append(int(variables(one.pid)["VERSION"]))
+        return sorted(found)
 
     def nodes_of(self, workload="web"):
         return sorted(one.node for one in self.cluster.processes(workload))

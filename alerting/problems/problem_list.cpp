@@ -78,9 +78,12 @@ ClusterProblem& add_alert(const Situation::Firing& firing, ProblemList& list) {
   problem.remedy = shortened(text_in(alert.annotations, "remedy"));
   if (problem.remedy.empty())
     problem.remedy = "`muster why alert " + firing.id + "` says what led to it";
-  const std::string key = "alert " + name + " " + std::string(to_text(problem.severity));
+  // Different units, which the label `name` holds, fail for different reasons.
+  const std::string unit(text_in(alert.labels, "name"));
+  const std::string what = name + " alerts" + (unit.empty() ? "" : " for " + unit);
+  const std::string key = "alert " + what + " " + std::string(to_text(problem.severity));
   return list.share(key, std::move(problem),
-                    [&](const std::string& number) { return number + " " + name + " alerts"; });
+                    [&](const std::string& number) { return number + " " + what; });
 }
 
 }  // namespace

@@ -147,5 +147,16 @@ TEST_F(ProblemsTest, ANodeThatFailsAgainIsListedSinceItsLatestFailure) {
   EXPECT_EQ(problems().at(0).since, kNow - 5s);
 }
 
+TEST_F(ProblemsTest, EachFailedUnitIsNamed) {
+  const auto failed = [](const char* unit, const char* node) {
+    return Alert{
+        {{"alertname", "Failed"}, {"name", unit}, {"node", node}}, {{"summary", unit}}, kNow};
+  };
+  const std::array all{failed("a.service", "n1"), failed("a.service", "n2"),
+                       failed("b.service", "n1")};
+  for (const Alert& one : all) alerts.push_back({fingerprint(one.labels), &one});
+  EXPECT_EQ(titles(), "2 Failed alerts for a.service; b.service; ");
+}
+
 }  // namespace
 }  // namespace muster::alerting

@@ -198,7 +198,7 @@ class Service(bed.Bed):
         self.addCleanup(self.muster, "delete", "api")
         began = time.time()  # other tests kill agents during this boot
         self.muster("apply", "-f", "-", "--wait", input=json.dumps({
-            "name": "api", "driver": "systemd", "constraints": ["role == worker"],
+            "name": "api", "driver": "systemd", "constraints": ["role == worker"], "data": "none",
             "command": ["sleep", "infinity"], "postStart": ["sleep", "3"]}))
 
         def api():

@@ -450,11 +450,14 @@ class Units(UnitBed):
         def problem():
             return "plain.service of the exclusive workload billing" in self.bed(
                 "sh", "n1", "sh", "-c", "muster --address 10.77.0.1:7948 alerts -o json")
+        self.unit("billing", "plain.service", exclusive=True, constraints=ON_N2)
+        self.ready("billing")
         self.bed("sh", "n3", "systemctl", "start", "plain")
         self.addCleanup(self.bed, "sh", "n3", "systemctl", "stop", "plain")
-        self.unit("billing", "plain.service", exclusive=True, affinity=ON_N2)
-        holder, = self.ready("billing")
+        self.apply(json.dumps({"name": "billing", "driver": "systemd", "unit": "plain.service", "exclusive": True,
+                               "affinity": ON_N2}))
         self.wait_for("the alert", problem, 40)
+        holder, = self.ready("billing")
         self.assertEqual(state("n3"), "active")
         self.bed("sh", "n3", "sh", "-c", "systemctl restart plain || true")  # muster may cancel the job
         self.wait_for("the unit to be stopped", lambda: state("n3") == "inactive")
